@@ -103,6 +103,8 @@ def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
           lambda: not s.waybill.objects("dlq", "list", QUEUE, "--vhost", "shop", "--group", "queue"))
     s.api.call("DELETE", "/v1/amqp/policies/short", SHOP)
     s.api.refused(404, "not_found", "DELETE", "/v1/amqp/policies/short", SHOP)
+    for pattern, text in ("(", "not a valid regular expression"), (r"(a)\1", "back-references"), ("a" * 1025, "1,024 bytes"):
+        fails(s, 1, text, "policy", "set", "odd", pattern, '{"max-length": 1}')
 
 
 def no_step_of_an_import_drops_messages(s: Served, channel: Any) -> None:

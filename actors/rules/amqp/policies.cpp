@@ -106,9 +106,13 @@ verdict check_policy(const policy_record& what) {
   if (what.name.empty() || what.name.size() > short_text_max)
     return refused("give a name of 1 to 255 bytes");
   const auto policy = std::make_shared<const policy_record>(what);
-  if (what.pattern.size() > policy_pattern_bytes_max || !policy_matcher{policy}.is_valid())
-    return refused("give a regular expression of at most 1,024 bytes, without back-references "
-                   "and look-behind");
+  if (what.pattern.size() > policy_pattern_bytes_max)
+    return refused("give a pattern of at most 1,024 bytes");
+  if (!policy_matcher{policy}.is_valid())
+    return refused(std::regex_search(what.pattern, std::regex{R"(\\[1-9]|\(\?<[=!])"})
+                       ? "give a pattern without back-references and look-behind"
+                       : "the pattern is not a valid regular expression; check its brackets, and "
+                         "put a backslash before a character such as ( or * to match it");
   if (what.definition.empty() || what.definition.size() > arguments_bytes_max ||
       !is_table(what.definition))
     return refused("give a definition with at least one key, and of at most 16 KiB");
