@@ -150,8 +150,10 @@ struct value_reader {
 
   [[nodiscard]] std::string_view text(const layout& how, AnyStruct::Reader from,
                                       const slot& at) const {
-    if (at.is == slot_type::TEXT)
-      return cut(pointer_at(from, at).getAs<capnp::Text>());
+    if (at.is == slot_type::TEXT) {
+      const auto given = pointer_at(from, at);
+      return cut(given.isNull() ? at.default_text : given.getAs<capnp::Text>());
+    }
     if (at.is == slot_type::ENUM) {
       const auto index = read_bits(from, at);
       return index < how.words.size() ? how.words[index] : "unknown";

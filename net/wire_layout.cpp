@@ -55,6 +55,8 @@ slot slot_of(std::string_view name, capnp::StructSchema& within) {
   if (proto.isSlot()) {
     made.offset = proto.getSlot().getOffset();
     describe_number(made, proto.getSlot().getDefaultValue());
+    if (type.isText())
+      made.default_text = proto.getSlot().getDefaultValue().getText();
   }
   if (type.isList()) {
     type = type.asList().getElementType();

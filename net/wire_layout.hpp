@@ -20,6 +20,7 @@ struct slot {
   std::uint32_t bits = 0;             ///< of a number; 0 for anything else
   std::uint32_t offset = 0;           ///< in units of its own size, or in pointers
   std::uint64_t default_bits = 0;     ///< numbers are stored XORed with their default
+  capnp::Text::Reader default_text{}; ///< of a text that the sender has not set
   std::optional<std::uint16_t> tag{}; ///< if it is a member of a union
   std::uint32_t tag_offset = 0;
   std::uint16_t data_words = 0, pointers = 0; ///< of a struct, or of a list's structs
