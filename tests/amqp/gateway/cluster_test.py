@@ -103,7 +103,7 @@ def owed_letters_outlast_their_policy_and_their_leader(cluster: LocalCluster, ad
         channel.queue_declare("owed", arguments={"x-max-length": 1})
         for body in "12":
             channel.basic_publish("", "owed", body)
-    cluster.call("amqp", "policy", "delete", "owed")
+    cluster.call("amqp", "policy", "delete", "owed", "--yes")
     leader = cluster.await_in_sync()["owed", 0]["leader"].rsplit("-", 1)[-1]
     cluster.act("kill", leader)
     with connect(next(address for name, address in addresses.items() if name != leader)) as connection:

@@ -23,7 +23,7 @@ TO_NOWHERE = {"dead-letter-exchange": "missing"}
 
 def set_policy(node: AmqpNode, queue: str, definition: dict[str, Any], priority: int = 0) -> None:
     node.waybill.call("amqp", "policy", "set", f"{queue}-{priority}", f"^{queue}$", json.dumps(definition),
-                      "--priority", str(priority))
+                      "--priority", str(priority), "--yes")
 
 
 def publish(channel: Channel, queue: str, bodies: str) -> None:
@@ -61,7 +61,7 @@ def only_owed_letters_keep_a_queue(node: AmqpNode, channel: Channel) -> None:
         channel.basic_get(queue, True)
     publish(channel, "kept", "2")
     for queue in "kept", "free":
-        node.waybill.call("amqp", "policy", "delete", f"{queue}-0")
+        node.waybill.call("amqp", "policy", "delete", f"{queue}-0", "--yes")
     publish(channel, "free", "2")
     for queue in "kept", "free":
         channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=False)
@@ -77,7 +77,7 @@ def messages_in_flight_outlast_a_deleted_policy(node: AmqpNode, channel: Channel
     channel.queue_declare("busy")
     hasty, sent = channel.connection.channel(), 0
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        deleted = pool.submit(node.waybill.call, "amqp", "policy", "delete", "busy-0")
+        deleted = pool.submit(node.waybill.call, "amqp", "policy", "delete", "busy-0", "--yes")
         while not deleted.done() and sent < 5000:
             publish(hasty, "busy", "x")
             sent += 1
@@ -91,7 +91,7 @@ def waiting_messages_outlast_a_deleted_policy_and_a_crash(node: AmqpNode, channe
     set_policy(node, "delay", TO_NOWHERE | {"message-ttl": 1500})
     channel.queue_declare("delay")
     publish(channel, "delay", "123")
-    node.waybill.call("amqp", "policy", "delete", "delay-0")
+    node.waybill.call("amqp", "policy", "delete", "delay-0", "--yes")
     node.kill()
     node.begin()
     with connect(node.address) as connection:
@@ -105,7 +105,8 @@ def expires_counts_from_the_policy(node: AmqpNode, channel: Channel) -> None:
     await_expiry(channel, 1500)
     began = time.monotonic()
     set_policy(node, "idle.*", {"expires": 1500})
-    until("one has expired", lambda: sum(each["queue"].startswith("idle.") for each in node.waybill.objects("amqp", "queues")) < 2)
+    until("one has expired",
+          lambda: sum(each["name"].startswith("idle.") for each in node.waybill.objects("amqp", "queues")) < 2)
     must("not before its time", time.monotonic() - began >= 1.5)
     until("both have expired", lambda: "idle." not in node.waybill.call("amqp", "queues"))
 
