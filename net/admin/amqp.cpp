@@ -4,6 +4,7 @@
 #include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/amqp/field_table.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
+#include "net/admin/definitions/apply.hpp"
 #include "net/admin/definitions/document.hpp"
 #include "net/admin/definitions/policy_preview.hpp"
 #include "net/admin/text.hpp"
@@ -70,16 +71,12 @@ client_error amqp_not_found(const std::string& what, std::string_view list_comma
 
 /// @param vhost empty: all
 model::amqp_definitions granted_in(admin_api& cluster, const std::string& vhost) {
-  auto all = ask(cluster, model::list_amqp_definitions_request{.only_granted = true});
+  auto all = granted_amqp(cluster);
   if (vhost.empty())
     return all;
   if (std::ranges::count(all.vhosts, vhost, &model::vhost_definition::name) == 0)
     throw amqp_not_found("virtual host '" + amqp::escaped(vhost) + "'", "vhost list");
-  const auto is_elsewhere = [&vhost](const auto& each) { return each.vhost != vhost; };
-  std::erase_if(all.policies, is_elsewhere);
-  std::erase_if(all.exchanges, is_elsewhere);
-  std::erase_if(all.queues, is_elsewhere);
-  std::erase_if(all.bindings, is_elsewhere);
+  keep_only_vhost(all, vhost);
   return all;
 }
 

@@ -235,6 +235,14 @@ model::amqp_definitions granted_amqp(admin_api& cluster) {
   return ask(cluster, model::list_amqp_definitions_request{.only_granted = true});
 }
 
+void keep_only_vhost(model::amqp_definitions& all, const std::string& vhost) {
+  const auto is_elsewhere = [&vhost](const auto& each) { return each.vhost != vhost; };
+  std::erase_if(all.policies, is_elsewhere);
+  std::erase_if(all.exchanges, is_elsewhere);
+  std::erase_if(all.queues, is_elsewhere);
+  std::erase_if(all.bindings, is_elsewhere);
+}
+
 void declare_amqp(admin_api& cluster, model::amqp_definitions wanted) {
   ask(cluster, model::declare_amqp_request{std::move(wanted)});
 }

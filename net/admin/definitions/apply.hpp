@@ -27,6 +27,8 @@ void apply_plan(admin_api& cluster, const definitions_plan& plan,
 // AMQP's definitions, without a plan. @throws client_error
 /// What the caller has a grant on.
 [[nodiscard]] model::amqp_definitions granted_amqp(admin_api& cluster);
+/// Leaves the list of virtual hosts as it is.
+void keep_only_vhost(model::amqp_definitions& all, const std::string& vhost);
 void declare_amqp(admin_api& cluster, model::amqp_definitions wanted);
 void delete_amqp(admin_api& cluster, model::delete_amqp_request request);
 

@@ -108,11 +108,7 @@ model::amqp_definitions request::definitions() const {
   if (!vhost)
     return all;
   static_cast<void>(named_in(all.vhosts, "virtual host", *vhost));
-  const auto is_elsewhere = [this](const auto& each) { return each.vhost != *vhost; };
-  std::erase_if(all.policies, is_elsewhere);
-  std::erase_if(all.exchanges, is_elsewhere);
-  std::erase_if(all.queues, is_elsewhere);
-  std::erase_if(all.bindings, is_elsewhere);
+  admin::keep_only_vhost(all, *vhost);
   return all;
 }
 
