@@ -11,7 +11,6 @@ namespace waybill::amqp {
 
 namespace {
 
-constexpr std::size_t policy_pattern_bytes_max = 1'024;
 constexpr std::string_view alternate_key = "alternate-exchange";
 constexpr std::array<std::string_view, 10> queue_policy_keys{"dead-letter-exchange",
                                                              "dead-letter-routing-key",
@@ -61,22 +60,24 @@ bool is_tighter(const field& of_policy, const field& argument) {
 
 } // namespace
 
-policy_matcher::policy_matcher(policy_ptr of) : policy_{std::move(of)} {
+name_pattern compile_pattern(std::string_view pattern) {
   constexpr std::string_view ignores_case = "(?i)";
-  std::string_view pattern = policy_->pattern;
   auto syntax = policy_syntax;
   if (pattern.starts_with(ignores_case)) {
     pattern.remove_prefix(ignores_case.size());
     syntax |= std::regex::icase;
   }
   try {
-    matches_ = [compiled = std::regex{std::string{pattern}, syntax}](const std::string& name) {
+    return [compiled = std::regex{std::string{pattern}, syntax}](const std::string& name) {
       return std::regex_search(name, compiled);
     };
   } catch (const std::regex_error&) {
-    matches_ = nullptr;
+    return nullptr;
   }
 }
+
+policy_matcher::policy_matcher(policy_ptr of)
+    : policy_{std::move(of)}, matches_{compile_pattern(policy_->pattern)} {}
 
 bool policy_matcher::applies_to(const queue_record& queue) const {
   using enum policy_target;
@@ -106,9 +107,9 @@ verdict check_policy(const policy_record& what) {
   if (what.name.empty() || what.name.size() > short_text_max)
     return refused("give a name of 1 to 255 bytes");
   const auto policy = std::make_shared<const policy_record>(what);
-  if (what.pattern.size() > policy_pattern_bytes_max)
+  if (what.pattern.size() > pattern_bytes_max)
     return refused("give a pattern of at most 1,024 bytes");
-  if (!policy_matcher{policy}.is_valid())
+  if (!compile_pattern(what.pattern))
     return refused(std::regex_search(what.pattern, std::regex{R"(\\[1-9]|\(\?<[=!])"})
                        ? "give a pattern without back-references and look-behind"
                        : "the pattern is not a valid regular expression; check its brackets, and "

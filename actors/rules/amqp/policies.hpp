@@ -9,6 +9,11 @@
 
 namespace waybill::amqp {
 
+inline constexpr std::size_t pattern_bytes_max = 1'024;
+using name_pattern = std::function<bool(const std::string&)>;
+/// It may match any part of a name, and never backtracks. Null: it is no such regular expression.
+[[nodiscard]] name_pattern compile_pattern(std::string_view pattern);
+
 /// A policy with its pattern compiled.
 class policy_matcher {
 public:
@@ -16,14 +21,13 @@ public:
   explicit policy_matcher(policy_ptr of);
 
   [[nodiscard]] const policy_ptr& policy() const { return policy_; }
-  [[nodiscard]] bool is_valid() const { return matches_ != nullptr; }
   /// The pattern may match any part of the name. The virtual host is not compared.
   [[nodiscard]] bool applies_to(const queue_record& queue) const;
   [[nodiscard]] bool applies_to(const exchange_record& exchange) const;
 
 private:
   policy_ptr policy_;
-  std::function<bool(const std::string&)> matches_;
+  name_pattern matches_;
 };
 
 /// Why the policy is refused: its name, its pattern, or a key or value of its definition.

@@ -2,7 +2,6 @@
 #include "net/api/management/selection.hpp"
 
 #include "actors/rules/amqp/policies.hpp"
-#include "net/admin/definitions/amqp_arguments.hpp"
 
 #include <charconv>
 
@@ -50,22 +49,14 @@ std::size_t page_parameter(const request& asked, const std::string& key, std::si
 
 void keep_named(json::array_t& items, const request& asked) {
   const auto wanted = asked.parameter("name");
-  std::function<bool(const std::string&)> fits = [&wanted](const std::string& name) {
+  amqp::name_pattern fits = [&wanted](const std::string& name) {
     return name.find(wanted) != std::string::npos;
   };
-  if (asked.parameter("use_regex") == "true") { // a policy's matcher cannot be made to backtrack
-    const amqp::policy_record policy{.name = "name",
-                                     .pattern = wanted,
-                                     .definition =
-                                         admin::arguments_table({{"ha-mode", "all"}}, "")};
-    if (amqp::check_policy(policy))
-      throw bad_argument("`name` must be a regular expression of at most 1,024 bytes, without "
-                         "back-references and look-behind");
-    fits = [matcher = amqp::policy_matcher{std::make_shared<const amqp::policy_record>(policy)}](
-               const std::string& name) {
-      return matcher.applies_to(amqp::queue_record{.name = name});
-    };
-  }
+  if (asked.parameter("use_regex") == "true")
+    fits = wanted.size() <= amqp::pattern_bytes_max ? amqp::compile_pattern(wanted) : nullptr;
+  if (!fits)
+    throw bad_argument("`name` must be a regular expression of at most 1,024 bytes, without "
+                       "back-references and look-behind");
   std::erase_if(items, [&fits](const json& each) { return !fits(each.value("name", "")); });
 }
 
