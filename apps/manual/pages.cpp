@@ -88,7 +88,7 @@ void write_examples(man_page& to, const std::vector<std::string>& examples) {
   to.verbatim(examples);
 }
 
-/// Writes a subcommand as a part of its command's page.
+/// Writes a subcommand, and then its own subcommands, as parts of a command's page.
 void write_part(man_page& to, const described_command& command, value_form form) {
   to.subheading(command.name);
   to.line(synopsis(command));
@@ -100,6 +100,8 @@ void write_part(man_page& to, const described_command& command, value_form form)
     to.paragraph("Exit status: " + words.exit_status);
   if (!words.examples.empty())
     to.verbatim(words.examples);
+  for (const auto& each : command.commands)
+    write_part(to, each, form);
 }
 
 man_page begin(const described_program& program, const described_command& command) {
