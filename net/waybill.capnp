@@ -336,7 +336,7 @@ interface Session {
   # node cannot tell. `onlyGranted`: only what the user has a grant on; it then needs no `monitor *`.
   declareAmqp @49 (definitions :AmqpDefinitions) -> (outcome :Done);
   # Declares virtual hosts, policies, exchanges, queues and bindings, in that order, with the grants and the rules of AMQP's
-  # own methods; at most 1,000 of each. A policy replaces the one of its name. Stops at the first refusal. It may be repeated.
+  # own methods; at most 1,000 of each, but one policy, which replaces the one of its name. Stops at the first refusal. It may be repeated.
   deleteAmqp @55 (definitions :AmqpDefinitions, ifEmpty :Bool, ifUnused :Bool) -> (outcome :Done);
   # Deletes them in the opposite order, by host and name, and passes over what does not exist. A virtual host goes with all
   # that is in it; with `ifEmpty` only if it has no queue.

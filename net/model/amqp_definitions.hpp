@@ -61,8 +61,8 @@ struct list_amqp_definitions_request {
   /// Only what the user has a grant on. Otherwise the call needs `monitor *`.
   bool only_granted = false;
 };
-/// Virtual hosts first, then policies, exchanges, queues and bindings; at most 1,000 of each. A
-/// policy replaces the one of its name. It stops at the first refusal, and may be repeated.
+/// Virtual hosts first, then policies, exchanges, queues and bindings; at most 1,000 of each, but
+/// one policy, which replaces that of its name. It stops at the first refusal, and may be repeated.
 struct declare_amqp_request {
   WAYBILL_ANSWERED_BY(none);
   amqp_definitions definitions;
