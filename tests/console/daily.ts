@@ -12,6 +12,7 @@ export const daily: Tests = {
     const hasHistory = async (charts: number, latest: RegExp) => {
       await follow(card(page, "History"), "24h");
       await page.getByText("Show as a table").click();
+      await page.waitForURL(/[?&]table=/); // the toggle event comes after the click
       await page.reload();
       await sees(card(page, "History").locator("[aria-current=true]"), "24h");
       await sees(page.getByRole("table", { name: "History" }).locator("tbody tr").first(), latest);
