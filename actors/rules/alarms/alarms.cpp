@@ -261,10 +261,12 @@ constexpr std::array kinds{
         "Bind a queue, or give the exchange an alternate-exchange. `waybill amqp exchanges` counts "
         "such messages.",
         event},
-    alarm_kind{"amqp-letters-waiting",
-               "A queue has dead letters that cannot be forwarded to its dead-letter exchange.",
-               "Fix the cause that the alarm names, or bind a queue to that exchange. `waybill dlq "
-               "list` shows them, and `waybill dlq purge` removes them."},
+    alarm_kind{
+        "amqp-letters-waiting",
+        "A queue has dead letters that cannot be forwarded to its dead-letter exchange, or a "
+        "policy change has taken that exchange away.",
+        "Fix the cause that the alarm names, or bind a queue to that exchange. `waybill dlq "
+        "list` shows them, and `waybill dlq purge` removes them."},
     alarm_kind{
         "amqp-routes-lost",
         "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
