@@ -29,7 +29,7 @@ status show_vhosts(context& c) {
 
 status run_delete_vhost(context& c, const amqp_removal_options& options) {
   auto cluster = c.connect();
-  amqp_removal request = options;
+  auto request = options;
   if (!options.yes && !options.if_empty) {
     const auto all = list_vhosts(cluster);
     const auto found = std::ranges::find(all, options.name, &amqp_vhost_view::vhost);
