@@ -127,6 +127,26 @@ def no_step_of_an_import_drops_messages(s: Served, channel: Any) -> None:
     imports()
 
 
+def a_new_alternate_exchange_is_bound_before_it_is_used(s: Served, channel: Any) -> None:
+    def switch_to(name: str, *more: dict[str, Any]) -> tuple[int, str]:
+        plain = SHOP | {"name": name, "durable": True, "auto_delete": False, "arguments": {}}
+        return apply(s, policies=[policy_of("switch", "^switched$", 0, {"alternate-exchange": name}), *more],
+                     exchanges=[plain | {"type": "fanout", "internal": False}], queues=[plain],
+                     bindings=[SHOP | {"source": name, "destination": name, "destination_type": "queue",
+                                       "routing_key": "", "arguments": {}}])
+
+    channel.exchange_declare("switched")
+    status, said = switch_to("spare.old")
+    must("a first policy precedes the queues", status == 0 and said.index("policy") < said.index("binding"), said)
+    status, said = switch_to("spare.new")
+    must("a rerouting one follows the bindings", status == 0 and said.index("binding") < said.index("policy"), said)
+    channel.basic_publish("switched", "", "a")
+    same("the new exchange has the message", length_of(channel, "spare.new"), 1)
+    amqp(s, "policy", "set", "tight", "^tight$", '{"max-length": 1}')
+    status, said = switch_to("tight", policy_of("tight", "^tight$", 0, {"ha-mode": "all"}))
+    must("no new queue waits under a limit that is to go", status == 1 and "a policy of its own" in said, said)
+
+
 def a_policy_drops_messages_only_after_a_confirmation(s: Served, channel: Any) -> None:
     """`second` keeps the limit of `all` from the queue in.b."""
     def setting(definition: dict[str, Any], pattern: str = "^in.b") -> list[str]:
@@ -202,7 +222,8 @@ def main() -> None:
         channel = connection.channel()
         channel.confirm_delivery()
         for test in (declarations_match_those_of_clients, bindings_route_until_they_are_deleted, a_policy_is_set_over_http,
-                     no_step_of_an_import_drops_messages, a_policy_drops_messages_only_after_a_confirmation,
+                     no_step_of_an_import_drops_messages, a_new_alternate_exchange_is_bound_before_it_is_used,
+                     a_policy_drops_messages_only_after_a_confirmation,
                      a_queue_takes_over_a_topic_only_without_limits,
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host):
             test(s, channel)

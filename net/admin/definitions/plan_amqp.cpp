@@ -95,24 +95,34 @@ policy_preview& amqp_planner::preview_of(const std::string& vhost) {
 }
 
 amqp::verdict amqp_planner::order_policies() {
-  for (auto& [vhost, steps] : policy_steps_)
-    if (auto why = order_policies_of(vhost, std::move(steps)))
+  for (const auto& [vhost, steps] : policy_steps_) {
+    auto& finished = finished_.try_emplace(vhost, state_.amqp, vhost).first->second;
+    for (const auto& each : steps)
+      finished.replace(each.policy.name, &each.policy);
+    if (!reroutes(preview_of(vhost).state(), finished.state()))
+      if (auto why = order_policies_of(vhost))
+        return why;
+  }
+  return std::nullopt;
+}
+
+amqp::verdict amqp_planner::order_rerouting_policies() {
+  while (!finished_.empty())
+    if (auto why = order_policies_of(std::string{finished_.begin()->first}))
       return why;
   return std::nullopt;
 }
 
 /// Each policy takes effect at once. With the highest first, a new one reaches only the queues that
 /// keep it. One that is changed may also uncover a lower one, and then has to wait for others.
-amqp::verdict amqp_planner::order_policies_of(const std::string& vhost,
-                                              std::vector<policy_step> steps) {
+amqp::verdict amqp_planner::order_policies_of(const std::string& vhost) {
+  auto& steps = policy_steps_.at(vhost);
   std::ranges::sort(steps, [](const policy_step& a, const policy_step& b) {
     return std::tie(b.policy.priority, a.policy.name) < std::tie(a.policy.priority, b.policy.name);
   });
-  policy_preview finished{state_.amqp, vhost};
-  for (const auto& each : steps)
-    finished.replace(each.policy.name, &each.policy);
   auto& preview = preview_of(vhost);
-  const auto first = preview.state(), last = finished.state();
+  const auto first = preview.state(), last = finished_.at(vhost).state();
+  finished_.erase(vhost);
   const auto at_risk = queues_at_risk(first, last);
   for (auto step = steps.begin(); step != steps.end();) {
     const auto& name = step->policy.name;
@@ -152,6 +162,10 @@ amqp::verdict amqp_planner::plan_exchange(const model::exchange_definition& want
     return compares_ ? amqp::difference(now->second, record) : std::nullopt;
   if (amqp::is_reserved(wanted.name))
     return reserved_name();
+  if (const auto waiting = finished_.find(wanted.vhost); waiting != finished_.end()) {
+    preview_of(wanted.vhost).create(record);
+    waiting->second.create(record);
+  }
   changes_.push_back({"create",
                       "exchange",
                       name_in(wanted.vhost, wanted.name),
@@ -183,6 +197,15 @@ amqp::verdict amqp_planner::plan_queue(const model::queue_definition& wanted) {
     why = "this name means a group of topic " + parts->topic + ": move it to `groups`";
   if (why)
     return amqp::refusal{amqp::reply::precondition_failed, *why};
+  if (const auto waiting = finished_.find(wanted.vhost); waiting != finished_.end()) {
+    auto& preview = preview_of(wanted.vhost);
+    if (can_drop_messages(waiting->second.terms_of(record), preview.terms_of(record)))
+      return amqp::refusal{amqp::reply::precondition_failed,
+                           "its present policy can drop messages, and the new policies have to "
+                           "wait for their bindings: first give it a policy of its own"};
+    preview.create(record);
+    waiting->second.create(record);
+  }
   // Such a queue takes over the topic's messages, and its arguments and policy then apply to them.
   const bool can_drop = topic && can_drop_messages({}, preview_of(wanted.vhost).terms_of(record));
   changes_.push_back({"create",

@@ -19,9 +19,11 @@ public:
 
   void plan_vhost(const model::vhost_definition& wanted);
   [[nodiscard]] amqp::verdict plan_policy(const model::amqp_policy_definition& wanted);
-  /// Adds the changes of all planned policies, in an order in which no step can drop messages that
-  /// neither the cluster's policies nor the planned ones drop.
+  /// Adds the changes of the planned policies, in an order in which no step can drop messages that
+  /// neither the cluster's policies nor the planned ones drop. They come first, so that new queues
+  /// get them at once; but those of a virtual host wait for its bindings if they reroute messages.
   [[nodiscard]] amqp::verdict order_policies();
+  [[nodiscard]] amqp::verdict order_rerouting_policies();
   [[nodiscard]] amqp::verdict plan_exchange(const model::exchange_definition& wanted);
   [[nodiscard]] amqp::verdict plan_queue(const model::queue_definition& wanted);
   [[nodiscard]] amqp::verdict plan_binding(const model::binding_definition& wanted);
@@ -32,8 +34,7 @@ private:
     planned_change change;
   };
 
-  [[nodiscard]] amqp::verdict order_policies_of(const std::string& vhost,
-                                                std::vector<policy_step> steps);
+  [[nodiscard]] amqp::verdict order_policies_of(const std::string& vhost);
   [[nodiscard]] policy_preview& preview_of(const std::string& vhost);
   [[nodiscard]] amqp::verdict check_vhost(const std::string& name) const;
   [[nodiscard]] const topic_info* find_topic(const std::string& name) const;
@@ -50,6 +51,7 @@ private:
   // By virtual host.
   std::map<std::string, std::vector<policy_step>> policy_steps_;
   std::map<std::string, policy_preview> previews_; ///< with the policies that are ordered so far
+  std::map<std::string, policy_preview> finished_; ///< with all policies, until those are ordered
 };
 
 } // namespace waybill::admin

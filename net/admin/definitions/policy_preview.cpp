@@ -75,6 +75,20 @@ std::optional<std::string> at_risk_between(const policy_state& first, const poli
   return std::nullopt;
 }
 
+bool reroutes(const policy_state& before, const policy_state& after) {
+  for (std::size_t i = 0; i < before.queues.size(); ++i)
+    if (const auto& from = before.queues[i]->terms, &to = after.queues[i]->terms;
+        from.dead_letter_exchange && to.dead_letter_exchange &&
+        (from.dead_letter_exchange != to.dead_letter_exchange ||
+         from.dead_letter_routing_key != to.dead_letter_routing_key))
+      return true;
+  for (std::size_t i = 0; i < before.exchanges.size(); ++i)
+    if (const auto& from = before.exchanges[i]->alternate, &to = after.exchanges[i]->alternate;
+        from && to && from != to)
+      return true;
+  return false;
+}
+
 template <class Record>
 void policy_preview::add(const std::string& key, Record record) {
   record.id = amqp::entity_id{++last_id_};
@@ -103,6 +117,14 @@ amqp::policy_ptr policy_preview::replace(const std::string& name,
   else
     view_.take(amqp::policy_key(vhost_, name), 0, {});
   return replaced;
+}
+
+void policy_preview::create(const amqp::exchange_record& exchange) {
+  add(amqp::exchange_key(vhost_, exchange.name), exchange);
+}
+
+void policy_preview::create(const amqp::queue_record& queue) {
+  add(amqp::queue_key(vhost_, queue.name), queue);
 }
 
 policy_state policy_preview::state() const {

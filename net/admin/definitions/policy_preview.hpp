@@ -29,6 +29,8 @@ struct policy_state {
 /// others, as it is named in errors.
 [[nodiscard]] std::optional<std::string>
 at_risk_between(const policy_state& first, const policy_state& between, const policy_state& last);
+/// Whether the change replaces an alternate or dead-letter exchange with another one.
+[[nodiscard]] bool reroutes(const policy_state& before, const policy_state& after);
 
 /// One virtual host, with the node's own rules for which policy applies.
 class policy_preview {
@@ -37,6 +39,9 @@ public:
 
   /// @param policy null: deletes it @returns the one that it replaces, or null
   amqp::policy_ptr replace(const std::string& name, const amqp::policy_record* policy);
+  /// One that is yet to be created.
+  void create(const amqp::exchange_record& exchange);
+  void create(const amqp::queue_record& queue);
   [[nodiscard]] policy_state state() const;
   /// Those that a new queue would get.
   [[nodiscard]] amqp::queue_terms terms_of(amqp::queue_record queue) const;
