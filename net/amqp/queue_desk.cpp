@@ -255,6 +255,8 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
     if (!there && there.error().code != ec::unknown_topic)
       co_return there.error();
     wish.in_memory = wish.in_memory && !there; // a topic is taken over with its messages
+    if (there) // a lost record may have owed their dead letters to an exchange
+      wish.owed_below = queue_record::all_owed;
     result<void> is_free;
     if (!there)
       is_free = co_await check_not_lost(wish.topic);

@@ -126,6 +126,19 @@ def no_queue_takes_over_a_topic_to_discard_it(node: AmqpNode, channel: Channel) 
     must("a limit that refuses takes it over whole", bodies_of(channel, "mine") == list("123"))
 
 
+def letters_outlast_a_lost_record(node: AmqpNode, channel: Channel) -> None:
+    """A topic without a record is what remains of a queue when the coordinator and all nodes forget it."""
+    node.waybill.call("topic", "create", "forgotten")
+    node.waybill.call("group", "set", "forgotten", "queue")
+    channel.basic_publish("waybill.topics", "forgotten", "1", pika.BasicProperties(expiration="1"))
+    until("it expires", lambda: len(node.letters("forgotten")) == 1)
+    channel.queue_declare("forgotten")
+    until("the alarm names the queue", lambda: any(
+        "forgotten" in line and "no longer has a dead-letter exchange" in line
+        for line in node.waybill.try_call("alarms", "--json")[1].splitlines()))
+    must("the dead letter stays", len(node.letters("forgotten")) == 1)
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
@@ -136,6 +149,7 @@ def main() -> None:
             waiting_messages_outlast_a_deleted_policy_and_a_crash,
             expires_counts_from_the_policy,
             no_queue_takes_over_a_topic_to_discard_it,
+            letters_outlast_a_lost_record,
         ):
             scene(node, confirming(connect(node.address)))
             say(scene.__name__.replace("_", " "))
