@@ -360,7 +360,7 @@ void hosted_leader::appended(const entry& e) {
   scene_.time.tell([&] {
     return at_.title() + " appends entry " + std::to_string(e.index.value) + " of kind " +
            std::to_string(static_cast<int>(e.kind)) + " with " + std::to_string(e.message_count) +
-           " messages";
+           " messages in " + std::to_string(e.body.size()) + " bytes";
   });
 }
 
