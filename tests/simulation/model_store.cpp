@@ -106,6 +106,16 @@ std::uint64_t model_store::used_bytes() const {
   return bytes;
 }
 
+/// History entries are not scaled down with the disk. One of them can exceed the whole headroom,
+/// which on a node holds many, so they do not count against it.
+std::uint64_t model_store::history_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& [id, each] : copies_)
+    for (const auto& [index, e] : each.log)
+      bytes += e.kind == entry_kind::history ? e.body.size() : 0;
+  return bytes;
+}
+
 bool model_store::is_short_of_room() const {
   return small_bytes > 0 && used_bytes() >= small_bytes;
 }
@@ -115,7 +125,8 @@ bool model_store::is_too_small_to_fill_from(const model_store& other) const {
 }
 
 bool model_store::lacks_room(std::span<const entry> entries) {
-  const bool is_in_reserve = small_bytes > 0 && used_bytes() >= small_bytes + headroom_bytes &&
+  const bool is_in_reserve = small_bytes > 0 &&
+                             used_bytes() - history_bytes() >= small_bytes + headroom_bytes &&
                              std::ranges::any_of(entries, takes_room);
   return was_left_out_ = was_left_out_ || is_full || is_in_reserve;
 }

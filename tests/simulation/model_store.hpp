@@ -140,6 +140,7 @@ private:
   void forget(partition_id partition);
   [[nodiscard]] std::uint64_t used_bytes() const;
   bool is_replacement_ = false;
+  [[nodiscard]] std::uint64_t history_bytes() const;
   [[nodiscard]] bool lacks_room(std::span<const entry> entries);
 
   std::map<partition_id, copy> copies_;
