@@ -222,10 +222,10 @@ def main() -> None:
         channel = connection.channel()
         channel.confirm_delivery()
         for test in (declarations_match_those_of_clients, bindings_route_until_they_are_deleted, a_policy_is_set_over_http,
-                     no_step_of_an_import_drops_messages, a_new_alternate_exchange_is_bound_before_it_is_used,
-                     a_policy_drops_messages_only_after_a_confirmation,
+                     no_step_of_an_import_drops_messages, a_policy_drops_messages_only_after_a_confirmation,
                      a_queue_takes_over_a_topic_only_without_limits,
-                     messages_go_only_after_a_confirmation, a_user_manages_only_its_host):
+                     messages_go_only_after_a_confirmation, a_user_manages_only_its_host,
+                     a_new_alternate_exchange_is_bound_before_it_is_used):
             test(s, channel)
             say(f"ok: {test.__name__}")
     described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()
