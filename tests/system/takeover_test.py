@@ -98,6 +98,8 @@ def work_at_first_site(first: Cluster, second: Cluster, work: pathlib.Path) -> N
         cli.call("publish", "last", lines=["with ZooKeeper"])
         until("the standby has caught up", lambda: all(has_on_disk(second.directory / "node-1", each) for each in
                                                        ("till 9 ", "with ZooKeeper")), details=(work / "standby.log").read_text)
+        until("and has read every partition", lambda: not (second.directory / "node-1" / "RESTORING").exists(),
+              details=(work / "standby.log").read_text)
         await_replicas(first)
         first.do("pause", "zookeeper")
         until("the standby misses the coordinator", lambda: "needs its coordinator" in (work / "standby.log").read_text(),

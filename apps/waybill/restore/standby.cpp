@@ -85,7 +85,7 @@ standby_round standby::follow(standby_source& source, catalog_read catalog) {
   else
     require(written);
   if (into_.marked() == target::marker::first_pass && round_.problems.empty() &&
-      round_.stale_catalog.empty() && catalog == catalog_read::always)
+      round_.stale_catalog.empty() && taken_)
     into_.mark(target::marker::none);
   return round_;
 }
