@@ -3,6 +3,7 @@
 
 #include "storage/model/assert.hpp"
 #include "tls/openssl.hpp"
+#include "tls/resumption.hpp"
 #include "tls/session.hpp"
 
 #include <algorithm>
@@ -63,6 +64,9 @@ result<void> context::add_trust(const std::string& authorities) {
 result<context_ptr> context::of_client(const trust& trusted, const std::optional<key_pair>& own) {
   std::shared_ptr<context> made{new context};
   SSL_CTX_set_verify(made->native_, SSL_VERIFY_PEER, nullptr);
+  made->tickets_ = std::make_unique<ticket_cache>();
+  SSL_CTX_set_session_cache_mode(made->native_, SSL_SESS_CACHE_CLIENT | SSL_SESS_CACHE_NO_INTERNAL);
+  SSL_CTX_sess_set_new_cb(made->native_, session::keep_ticket);
   auto done = own ? made->show(*own) : result<void>{};
   if (done && !trusted.authorities.empty())
     done = made->add_trust(trusted.authorities);
@@ -76,6 +80,7 @@ result<context_ptr> context::of_client(const trust& trusted, const std::optional
 result<context_ptr> context::of_server(const key_pair& own, const std::string& users) {
   std::shared_ptr<context> made{new context};
   auto done = made->show(own);
+  issue_tickets(*made->native_, own, users);
   if (done && !users.empty()) {
     SSL_CTX_set_verify(made->native_, SSL_VERIFY_PEER, nullptr);
     done = made->add_trust(users);

@@ -1,6 +1,5 @@
 // The trusted CAs and the own certificate that all TLS connections of one role share. TLS 1.2 at
-// least, 1.3 between nodes. No renegotiation or compression; no resumption, because a resumed
-// session is not checked again.
+// least, 1.3 between nodes. No renegotiation or compression. Resumption: tls/resumption.hpp.
 #pragma once
 
 #include "tls/certificate.hpp"
@@ -21,6 +20,7 @@ struct trust {
 };
 
 class context;
+class ticket_cache;
 using context_ptr = std::shared_ptr<const context>;
 
 /// Constant; any thread. All factories: @errors `bad_argument`, with what is wrong
@@ -56,6 +56,7 @@ private:
   std::set<std::string> anchors_;
   std::string pinned_; ///< as `trust::fingerprint`
   std::chrono::milliseconds grace_{0};
+  std::unique_ptr<ticket_cache> tickets_; ///< null: not a client's context
 };
 
 } // namespace waybill::tls

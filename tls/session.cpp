@@ -6,6 +6,7 @@
 #include "storage/model/assert.hpp"
 #include "tls/openssl.hpp"
 #include "tls/reasons.hpp"
+#include "tls/resumption.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,6 +23,12 @@ constexpr std::size_t record_overhead = 32;           ///< its head and its tag
 constexpr std::size_t slice_bytes = 7 * record_bytes; ///< of one write to the line
 /// Bounds the alerts for a peer that provokes them and reads none.
 constexpr std::size_t output_bytes_max = 1u << 20;
+
+/// Looking is much cheaper than clearing, which visits every slot of the queue.
+void clear_errors() {
+  if (ERR_peek_error() != 0)
+    ERR_clear_error();
+}
 
 session& session_of(X509_STORE_CTX& check) {
   const auto* native =
@@ -111,9 +118,23 @@ session::session(context_ptr role, expected whom) : session{std::move(role)} {
   SSL_set_connect_state(native_);
   if (whom_->what == expected::kind::host && !is_address(whom_->name))
     SSL_set_tlsext_host_name(native_, whom_->name.c_str());
+  offered_ = role_->tickets_ ? role_->tickets_->find(*whom_) : nullptr;
+  if (offered_) // a duplicate, because OpenSSL spoils the state of a connection that breaks
+    SSL_set_session(native_, ssl_session_ptr{SSL_SESSION_dup(offered_->state.get())}.get());
 }
 
 session::~session() { SSL_free(native_); }
+
+bool session::is_resumed() const { return SSL_session_reused(native_) == 1; }
+
+int session::keep_ticket(ssl_st* native, ssl_session_st* state) {
+  const auto& s = *static_cast<session*>(SSL_get_app_data(native));
+  ssl_session_ptr duplicate{SSL_SESSION_dup(state)};
+  if (duplicate && s.whom_ && s.peer_ && !s.is_resumed() && SSL_version(native) >= TLS1_3_VERSION)
+    s.role_->tickets_->keep(*s.whom_, {std::move(duplicate), *s.peer_, s.peer_ends_, s.anchor_,
+                                       std::min(s.peer_ends_, s.anchor_ends_)});
+  return 0;
+}
 
 // ---- The other side's certificate
 
@@ -132,6 +153,7 @@ int session::spare_ended(int is_good, x509_store_ctx_st* check) {
 bool session::judge(x509_store_ctx_st& check) {
   auto& own = *X509_STORE_CTX_get0_cert(&check);
   auto shown = facts_of(own);
+  SSL_set_num_tickets(native_, 0); // a client's certificate is checked at every connection
   const std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)> pinned{
       sk_X509_new_null(), [](STACK_OF(X509) * all) { sk_X509_free(all); }};
   if (!role_->pinned_.empty()) {
@@ -149,7 +171,9 @@ bool session::judge(x509_store_ctx_st& check) {
   const bool needs_name = whom_ && (!is_own_pin || whom_->what == expected::kind::node);
   if (is_signed && (!needs_name || has_name(own, shown, *whom_))) {
     const auto* chain = X509_STORE_CTX_get0_chain(&check);
-    anchor_ = facts_of(*sk_X509_value(chain, sk_X509_num(chain) - 1)).fingerprint;
+    const auto anchor = facts_of(*sk_X509_value(chain, sk_X509_num(chain) - 1));
+    anchor_ = anchor.fingerprint;
+    anchor_ends_ = anchor.ends;
     peer_ends_ = shown.ends;
     for (int i = 1; i < sk_X509_num(chain) - 1; ++i)
       peer_ends_ = std::min(peer_ends_, facts_of(*sk_X509_value(chain, i)).ends);
@@ -205,10 +229,15 @@ bool session::shake_hands() {
     return false;
   if (SSL_is_init_finished(native_) == 1)
     return true;
-  ERR_clear_error();
+  clear_errors();
   const int outcome = SSL_do_handshake(native_);
   if (outcome != 1)
     look_at(outcome);
+  if (outcome == 1 && offered_ && is_resumed()) {
+    peer_ = offered_->peer;
+    peer_ends_ = offered_->peer_ends;
+    anchor_ = offered_->anchor;
+  }
   return outcome == 1;
 }
 
@@ -216,7 +245,7 @@ std::size_t session::read(std::span<char> into) {
   std::size_t all = 0;
   while (all < into.size() && has_input()) {
     std::size_t count = 0;
-    ERR_clear_error();
+    clear_errors();
     if (const int outcome = SSL_read_ex(native_, into.data() + all, into.size() - all, &count);
         outcome != 1)
       look_at(outcome);
@@ -229,7 +258,7 @@ void session::seal(std::string_view bytes) {
   if (bytes.empty() || !can_write())
     return;
   std::size_t count = 0;
-  ERR_clear_error();
+  clear_errors();
   if (SSL_write_ex(native_, bytes.data(), bytes.size(), &count) != 1)
     ended_ = why_failed();
 }
@@ -237,9 +266,9 @@ void session::seal(std::string_view bytes) {
 void session::close() {
   if (!can_write() || SSL_is_init_finished(native_) != 1)
     return;
-  ERR_clear_error();
+  clear_errors();
   SSL_shutdown(native_);
-  ERR_clear_error();
+  clear_errors();
 }
 
 std::size_t session::write(std::span<const std::string_view> parts) {

@@ -7,10 +7,13 @@
 #include <span>
 #include <utility>
 
+struct ssl_session_st;
 struct ssl_st;
 struct x509_store_ctx_st;
 
 namespace waybill::tls {
+
+struct session_ticket;
 
 /// The peer that the connecting side expects.
 struct expected {
@@ -88,12 +91,15 @@ public:
   [[nodiscard]] wall_time peer_ends() const noexcept { return peer_ends_; }
   /// The fingerprint of the CA that vouched for the peer.
   [[nodiscard]] const std::string& anchor() const noexcept { return anchor_; }
+  /// Whether a ticket has replaced the certificates. @pre the handshake is done
+  [[nodiscard]] bool is_resumed() const;
 
 private:
   friend class context;
   struct line;
   static int verify(x509_store_ctx_st* check, void* unused);
   static int spare_ended(int is_good, x509_store_ctx_st* check);
+  static int keep_ticket(ssl_st* native, ssl_session_st* state);
   [[nodiscard]] bool judge(x509_store_ctx_st& check);
   void seal(std::string_view bytes);
   void look_at(int outcome);
@@ -106,8 +112,9 @@ private:
   std::string output_;
   std::optional<trouble> ended_;
   std::optional<certificate> peer_;
-  wall_time peer_ends_{};
+  wall_time peer_ends_{}, anchor_ends_{};
   std::string anchor_;
+  std::shared_ptr<const session_ticket> offered_;
 };
 
 } // namespace waybill::tls

@@ -17,6 +17,7 @@ struct crowd {
   kj::NetworkAddress& address;
   tls::context_ptr trusted; ///< null: plain
   std::string host, token;
+  unsigned resumed = 0;
   std::vector<kj::Own<tls::stream>> lines{};
   std::vector<kj::Own<capnp::TwoPartyClient>> clients{}; ///< end before their lines
 
@@ -38,6 +39,7 @@ struct crowd {
       return line.secure(std::make_unique<tls::session>(trusted, tls::expected{.name = host}))
           .then([this, &line](bool is_done) {
             KJ_REQUIRE(is_done, line.secured()->ended()->words);
+            resumed += line.secured()->is_resumed() ? 1 : 0;
             return log_in(line);
           });
     });
@@ -79,6 +81,7 @@ int main(int argc, char** argv) {
   auto address = io.provider->getNetwork().parseAddress(host, port).wait(io.waitScope);
   crowd all{*address, *trusted, host, *token};
   unsigned repeats = 0;
+  all.come().wait(io.waitScope); // like clients that reconnect, the others have a session ticket
   const auto began = std::chrono::steady_clock::now();
   auto coming = kj::heapArrayBuilder<kj::Promise<void>>(count);
   while (coming.size() < count) {
@@ -89,7 +92,8 @@ int main(int argc, char** argv) {
   }
   kj::joinPromises(coming.finish()).wait(io.waitScope);
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
-  std::printf("{\"clients\":%u,\"seconds\":%.3f,\"repeats\":%u}\n", count, took.count(), repeats);
+  std::printf("{\"clients\":%u,\"seconds\":%.3f,\"repeats\":%u,\"resumed\":%u}\n", count,
+              took.count(), repeats, all.resumed);
   std::fflush(stdout);
   std::_Exit(0); // ten thousand goodbyes are nothing that is measured
 }

@@ -2,6 +2,7 @@
 #include "tls/session.hpp"
 
 #include "tests/support/certificates.hpp"
+#include "tls/resumption.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -225,4 +226,48 @@ TEST_CASE("what speaks something else is told from what is damaged") {
   bytes.back() ^= 1;
   CHECK(pass(bytes, good.server).empty());
   CHECK(good.server.ended().value().what == tls::trouble::kind::broken);
+}
+
+TEST_CASE("a client resumes its session, also with a node that has restarted") {
+  const house h;
+  const auto own = h.nodes.sign({"depot-1", "10.0.0.1"}, for_a_year());
+  const auto started = [&] { return *tls::context::of_server(own, h.users.own.chain); };
+  const auto client = h.client();
+  CHECK_FALSE(meeting{client, depot, started()}.client.is_resumed());
+  for (int round = 0; round < 2; ++round) {
+    meeting again{client, depot, started()};
+    CHECK(again.server.is_resumed());
+    CHECK(again.send({"hello"}) == "hello");
+    CHECK(again.client.peer().value_or(tls::certificate{}).is_of_node("depot-1"));
+    CHECK(client->trusts(again.client.anchor()));
+    CHECK_FALSE(again.server.peer());
+  }
+  SECTION("but not under another name") {
+    CHECK_FALSE(meeting{client, {.name = "10.0.0.2"}, started()}.stands());
+  }
+  SECTION("nor after the node's certificate or its users' CAs have changed") {
+    meeting changed{client, depot,
+                    GENERATE(true, false) ? h.server() : *tls::context::of_server(own, {})};
+    CHECK(changed.stands());
+    CHECK_FALSE(changed.server.is_resumed());
+  }
+}
+
+TEST_CASE("a client's certificate is checked at every connection") {
+  const house h;
+  const auto server = h.server();
+  const auto client = h.client(h.users.sign({"shop"}, for_a_year()));
+  for (int round = 0; round < 2; ++round) {
+    const meeting with{client, depot, server};
+    CHECK_FALSE(with.server.is_resumed());
+    CHECK(with.server.peer());
+  }
+}
+
+TEST_CASE("a ticket expires with the certificates that it replaces") {
+  tls::ticket_cache cache;
+  cache.keep(depot, {nullptr, {}, {}, {}, tls::time_now() + days{1}});
+  CHECK(cache.find(depot));
+  cache.keep(depot, {nullptr, {}, {}, {}, tls::time_now()});
+  CHECK_FALSE(cache.find(depot));
 }
