@@ -12,7 +12,7 @@ add_library(waybill_ends STATIC
 target_link_libraries(waybill_ends PUBLIC waybill_client waybill_relay_rules)
 
 if(WAYBILL_SQLITE)
-  add_library(waybill_sqlite STATIC sqlite.cpp)
+  add_library(waybill_sqlite STATIC sqlite.cpp sqlite_statements.cpp)
   target_link_libraries(waybill_sqlite PUBLIC waybill_ends SQLite::SQLite3)
 endif()
 if(WAYBILL_POSTGRESQL)

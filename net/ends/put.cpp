@@ -73,7 +73,6 @@ written_row write_or_refuse(const ends::put_connection& db, const std::vector<sq
                                              "outbox status`, or raise the relay's `bytes_max`"}};
 }
 
-/// Three plain statements: SQLite prepares them in half the time of one that does it all.
 written_row write_in_sqlite(const ends::put_connection& db, const std::vector<sql_value>& values) {
   const auto relay = db.run("SELECT version, is_full, leased_until FROM waybill_relay", {});
   if (relay.empty() || sql_number(relay[0][0]) != tables_version || sql_number(relay[0][1]) != 0)

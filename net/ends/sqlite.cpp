@@ -3,6 +3,7 @@
 
 #include "net/ends/parts.hpp"
 #include "net/ends/relay_rules_alarms.hpp"
+#include "net/ends/sqlite_statements.hpp"
 
 #include <cerrno>
 #include <charconv>
@@ -369,10 +370,14 @@ sqlite::handle sqlite::handle_of(session& db) { return dynamic_cast<sqlite_sessi
 
 std::int64_t put(sqlite3* db, const std::string& topic, const outgoing_message& m,
                  const log_sink& log) {
-  // No statement is kept: it would make the caller's `sqlite3_close` fail.
   const auto run = [db](const std::string& text, const std::vector<sql_value>& values) {
+    // Threads may share the connection, and with it the statement.
+    sqlite3_mutex_enter(sqlite3_db_mutex(db));
+    const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> lock{sqlite3_db_mutex(db),
+                                                                        sqlite3_mutex_leave};
     try {
-      return rows_of(prepared(db, text).get(), values);
+      auto* const cached = ends::cached_statement(db, text);
+      return rows_of(cached ? cached : prepared(db, text).get(), values);
     } catch (const sql_error& e) {
       if (std::strstr(e.what(), "no such table: waybill_"))
         throw ends::no_tables(file_of(db));

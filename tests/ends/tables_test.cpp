@@ -163,6 +163,34 @@ TEST_CASE("put shares the fate of the caller's own SQLite transaction") {
   CHECK(shop.db()->run("SELECT body FROM waybill_outbox", {}) == sql_rows{{blob{"COMMIT"}}});
 }
 
+TEST_CASE("put prepares its statements once, and the program may finalize them or close") {
+  const store shop{sql_dialect::sqlite};
+  sqlite3* own = nullptr;
+  sqlite3_open(shop.name.c_str(), &own);
+  const auto finalize_all = [own] {
+    while (auto* const each = sqlite3_next_stmt(own, nullptr))
+      sqlite3_finalize(each);
+  };
+  put(own, "orders", {});
+  put(own, "orders", {});
+  REQUIRE(sqlite3_next_stmt(own, nullptr));
+  CHECK(sqlite3_stmt_status(sqlite3_next_stmt(own, nullptr), SQLITE_STMTSTATUS_RUN, 0) == 2);
+  finalize_all();
+  sqlite3_stmt* open = nullptr; // probably at the address of a finalized one
+  sqlite3_prepare_v2(own, "DELETE FROM waybill_outbox", -1, &open, nullptr);
+  CHECK(put(own, "orders", {}) == 3);
+  CHECK(sqlite3_close(own) == SQLITE_BUSY);
+  CHECK(put(own, "orders", {}) == 4);
+  sqlite3_drop_modules(own, nullptr);
+  CHECK(put(own, "orders", {}) == 5);
+  CHECK(put(own, "orders", {}) == 6);
+  sqlite3_finalize(open);
+  if (GENERATE(true, false))
+    finalize_all();
+  CHECK(sqlite3_close(own) == SQLITE_OK);
+  CHECK(shop.db()->run("SELECT id FROM waybill_outbox", {}).size() == 6);
+}
+
 TEST_CASE("put after a plain BEGIN waits for SQLite's lock") {
   const store shop{sql_dialect::sqlite};
   const auto rival = shop.db(), own = shop.db();
