@@ -17,27 +17,25 @@ foreach(subject IN ITEMS protocol exclusive vhosts policies limits order queues 
     PROGRAMS waybilld waybill LABELS ${labels})
 endforeach()
 
-if(EXISTS /usr/lib/rabbitmq/bin/rabbitmq-server)
-  waybill_program_test(amqp_exclusive_on_rabbitmq
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/exclusive_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
-  waybill_program_test(amqp_vhosts_on_rabbitmq
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/vhosts_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
-  waybill_program_test(amqp_limits_on_rabbitmq
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/limits_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
-  waybill_program_test(amqp_protocol_on_rabbitmq
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/protocol_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
-  waybill_program_test(amqp_order_on_rabbitmq
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/order_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
-  # The package also has rabbitmqadmin.
-  waybill_program_test(amqp_management
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --bin ${PROJECT_BINARY_DIR}/apps
-    PROGRAMS waybilld waybill LABELS amqp sanitize-node)
-  waybill_program_test(amqp_management_on_rabbitmq
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
-  waybill_program_test(amqp_move
-    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/move_test.py --bin ${PROJECT_BINARY_DIR}/apps
-    PROGRAMS waybilld waybill LABELS amqp)
-endif()
+waybill_program_test(amqp_exclusive_on_rabbitmq
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/exclusive_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+waybill_program_test(amqp_vhosts_on_rabbitmq
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/vhosts_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+waybill_program_test(amqp_limits_on_rabbitmq
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/limits_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+waybill_program_test(amqp_protocol_on_rabbitmq
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/protocol_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+waybill_program_test(amqp_order_on_rabbitmq
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/order_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+# The package also has rabbitmqadmin.
+waybill_program_test(amqp_management
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybilld waybill LABELS amqp sanitize-node)
+waybill_program_test(amqp_management_on_rabbitmq
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
+waybill_program_test(amqp_move
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/move_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybilld waybill LABELS amqp)
 
 waybill_program_test(amqp_queues_four_loops
   COMMAND ${CMAKE_COMMAND} -E env WAYBILLD_NET_LOOPS=4
