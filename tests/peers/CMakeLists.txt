@@ -3,6 +3,8 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME peers_table
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/table_test.py)
 waybill_label(peers_table LABELS peers)
+add_test(NAME peers_charts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/charts_test.py)
+waybill_label(peers_charts LABELS peers)
 add_test(NAME peers_costs
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/local_cluster_test.py)
 waybill_label(peers_costs LABELS peers)

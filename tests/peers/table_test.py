@@ -24,9 +24,8 @@ def row(**fields):
 
 
 def ours(**fields):
-    floor = [{"bytes": 1024, "per_s": 5000, "mb_per_s": 5, "p50_ms": 0.2}, {"bytes": 65536, "per_s": 3000, "mb_per_s": 200,
-             "p50_ms": 0.3}, {"bytes": 262144, "per_s": 800, "mb_per_s": 200.0, "p50_ms": 1.2}]
-    return row(peer="waybill", floor=floor, server_us_per_message=5.0, syncs_per_message=0.01, **fields)
+    return row(peer="waybill", floor_large={"mb_per_s": 200.0}, floor_confirm={"p50_ms": 0.2}, server_us_per_message=5.0,
+               syncs_per_message=0.01, **fields)
 
 
 def tables_of(*rows):

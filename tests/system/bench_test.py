@@ -17,11 +17,12 @@ from support.checks import must, say  # noqa: E402
 
 # What the rows of tests/peers have, from its driver and from its script.
 PEERS_FIELDS = {"peer", "version", "nodes", "durability", "fsync_before_confirm", "workload", "message_bytes",
-                "messages", "seconds", "msgs_per_s", "mb_per_s", "p50_ms", "p99_ms", "p999_ms", "cpu_s_server",
+                "messages", "seconds", "msgs_per_s", "mb_per_s", "p50_ms", "p90_ms", "p99_ms", "p999_ms", "cpu_s_server",
                 "cpu_s_client", "peak_rss_mb_server", "cpu_s_other", "cpu_s_stolen", "failed", "noise"}
 OUR_FIELDS = {"window", "batch", "in_flight", "bodies", "zstd_level", "linger_ms", "partitions", "producers", "idle_sessions",
               "server_us_per_message", "syncs",
-              "syncs_per_message", "ratio_to_floor_256k", "ratio_to_floor_1k", "floor", "machine_load"}
+              "syncs_per_message", "ratio_to_floor_256k", "ratio_to_floor_1k", "floor", "floor_large", "floor_confirm",
+              "machine_load"}
 RUNS = {
     "publish": ("W1-publish-1KiB", ("--seconds", "1", "--warm-up", "200ms")),
     "latency": ("W2-latency", ("--messages", "300", "--warm-up", "100ms")),
@@ -50,7 +51,7 @@ def look_at_row(name, row):
     must(f"{name}: so are the bytes", near(row["mb_per_s"], row["msgs_per_s"] * row["message_bytes"] / 1e6), row)
     must(f"{name}: its bodies are what was asked for", (row["bodies"], row["zstd_level"]) ==
          (("text", 2) if "zstd" in workload else ("random", None)), row)
-    must(f"{name}: the percentiles rise", 0 < row["p50_ms"] <= row["p99_ms"] <= row["p999_ms"], row)
+    must(f"{name}: the percentiles rise", 0 < row["p50_ms"] <= row["p90_ms"] <= row["p99_ms"] <= row["p999_ms"], row)
     must(f"{name}: the node had work", row["cpu_s_server"] > 0 and row["server_us_per_message"] > 0, row)
     must(f"{name}: and memory", 5 < row["peak_rss_mb_server"] < 2000, row)
     must(f"{name}: and no more time than the cores have",
@@ -58,7 +59,8 @@ def look_at_row(name, row):
     must(f"{name}: it synced", row["syncs"] > 0 and row["syncs_per_message"] > 0, row)
     must(f"{name}: three floors", [each["bytes"] for each in row["floor"]] == [1024, 65536, 262144], row)
     must(f"{name}: each of them was measured",
-         all(each["per_s"] > 0 and each["mb_per_s"] > 0 and each["p50_ms"] > 0 for each in row["floor"]), row)
+         all(each["per_s"] > 0 and each["mb_per_s"] > 0 and each["p50_ms"] > 0
+             for each in (*row["floor"], row["floor_large"], row["floor_confirm"])), row)
 
 
 def all_at_once(cli, work):

@@ -17,9 +17,7 @@ namespace waybill::cli::bench {
 
 namespace {
 
-/// 1, 64 and 256 KiB: the writes of one message, of a few, and of a whole group commit.
-const std::vector<std::size_t> floor_sizes{1'024, 64 * 1'024, 256 * 1'024};
-constexpr milliseconds floor_span{500}; ///< for each size, before and again after
+constexpr milliseconds floor_duration{300}; ///< of each floor, before and again after
 
 /// A topic with a unique name, deleted however the measurement ends.
 class own_topic {
@@ -52,11 +50,11 @@ double load_now() {
   return ::getloadavg(&load, 1) == 1 ? load : 0;
 }
 
-std::vector<disk_floor> floor_of(const std::string& directory) {
-  auto floors = measure_floor(directory, floor_sizes, floor_span);
+machine_floors floor_of(const std::string& directory) {
+  const auto floors = measure_floors(directory, floor_duration);
   if (!floors)
     throw client_error{floors.error()};
-  return *std::move(floors);
+  return *floors;
 }
 
 class measurement {

@@ -39,19 +39,16 @@ std::optional<double> syncs_each(const row& r) {
   return share(static_cast<double>(r.spent.syncs), r);
 }
 
-/// The bodies' speed as a share of the disk's speed in writes of 256 KiB.
-std::optional<double> of_large_floor(const row& r) {
-  if (r.floors.empty())
-    return std::nullopt;
-  return share_of_floor(megabytes_per_second(r), r.floors.back().megabytes_per_second);
+/// The bodies' speed as a share of the floor's.
+std::optional<double> of_floor(const row& r, const disk_floor& floor) {
+  return share_of_floor(megabytes_per_second(r), floor.megabytes_per_second);
 }
 
-/// The median latency as a multiple of the median of a 1 KiB write.
-std::optional<double> times_small_floor(const row& r) {
-  if (r.floors.empty() || r.latency.count() == 0)
+/// The median latency as a multiple of the floor's.
+std::optional<double> times_floor(const row& r, const disk_floor& floor) {
+  if (r.latency.count() == 0)
     return std::nullopt;
-  const auto part =
-      share_of_floor(in_ms(r.floors.front().median), in_ms(r.latency.percentile(0.5)));
+  const auto part = share_of_floor(in_ms(floor.median), in_ms(r.latency.percentile(0.5)));
   return part && *part > 0 ? std::optional{1 / *part} : std::nullopt;
 }
 
@@ -87,6 +84,7 @@ json row_json(const row& r, const std::string& version) {
          {"msgs_per_s", rounded(per_second(r), 1)},
          {"mb_per_s", rounded(megabytes_per_second(r), 2)},
          {"p50_ms", p(0.5)},
+         {"p90_ms", p(0.9)},
          {"p99_ms", p(0.99)},
          {"p999_ms", p(0.999)},
          {"cpu_s_server", rounded(r.spent.server, 2)},
@@ -114,9 +112,12 @@ json row_json(const row& r, const std::string& version) {
   j["server_us_per_message"] = rounded(server_us(r), 2);
   j["syncs"] = r.spent.syncs;
   j["syncs_per_message"] = rounded(syncs_each(r), 5);
-  j["ratio_to_floor_256k"] = rounded(of_large_floor(r), 3);
-  j["ratio_to_floor_1k"] = rounded(times_small_floor(r), 2);
-  j["floor"] = floor_json(r.floors);
+  j["ratio_to_floor_256k"] = rounded(of_floor(r, r.floors.writes.back()), 3);
+  j["ratio_to_floor_1k"] = rounded(times_floor(r, r.floors.writes.front()), 2);
+  for (const auto& each : r.floors.writes)
+    j["floor"].push_back(floor_json(each));
+  j["floor_large"] = floor_json(r.floors.large);
+  j["floor_confirm"] = floor_json(r.floors.confirm);
   j["machine_load"] = rounded(r.load, 2);
   return j;
 }
@@ -135,11 +136,11 @@ std::string row_text(const row& r) {
   t.add({std::string{"p50 ms "} + latency_of(r), p(0.5)});
   t.add({"p99 ms", p(0.99)});
   t.add({"p99.9 ms", p(0.999)});
+  const auto reached = of_floor(r, r.floors.large);
   if (is_about_latency(r))
-    t.add({"p50, times the 1 KiB baseline", number(times_small_floor(r), 2)});
+    t.add({"p50, times the loopback baseline", number(times_floor(r, r.floors.confirm), 2)});
   else
-    t.add({"MB/s, of the 256 KiB baseline",
-           of_large_floor(r) ? fixed(100 * *of_large_floor(r), 1) + " %" : "?"});
+    t.add({"MB/s, of the 8 MiB baseline", reached ? fixed(100 * *reached, 1) + " %" : "?"});
   t.add({"server CPU us per message", number(server_us(r), 2)});
   t.add({"server peak memory MiB", fixed(in_mb(r.spent.memory_peak_bytes), 1)});
   t.add({"fdatasyncs per message", number(syncs_each(r), 5)});
@@ -153,9 +154,10 @@ std::string row_text(const row& r) {
 
 std::vector<std::string> doubts(const row& r) {
   std::vector<std::string> found;
-  const auto reached = is_about_latency(r) ? times_small_floor(r) : of_large_floor(r);
+  const auto reached =
+      is_about_latency(r) ? times_floor(r, r.floors.confirm) : of_floor(r, r.floors.large);
   const bool writes = r.what.what != workload::filter;
-  if (writes && !reached && r.messages > 0 && !r.floors.empty())
+  if (writes && !reached && r.messages > 0)
     found.push_back("These results are far above the disk baseline, so the machine was too busy "
                     "while the baseline was measured. Run the benchmark again on an idle machine.");
   if (const auto noise = noise_of(r.spent, r.cores); noise && *noise > noise_max)

@@ -29,8 +29,8 @@ struct row {
   histogram latency;          ///< to the confirm; with a consumer: to the delivery
   cost spent;
   std::optional<deliveries> delivered{}; ///< with a consumer
-  std::vector<disk_floor> floors;        ///< of 1, 64 and 256 KiB
-  double load = 0;                       ///< of the machine in the minute before
+  machine_floors floors;
+  double load = 0; ///< of the machine in the minute before
   unsigned cores = 1;
 };
 

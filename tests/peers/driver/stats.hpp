@@ -140,11 +140,12 @@ struct Meter {
     std::sort(lat.begin(), lat.end());
     double s = (t1 - t0) / 1e9;
     printf("{\"message_bytes\": %d, \"messages\": %llu, \"seconds\": %.3f, \"msgs_per_s\": %.1f, "
-           "\"mb_per_s\": %.2f, \"p50_ms\": %.3f, \"p99_ms\": %.3f, \"p999_ms\": %.3f, "
+           "\"mb_per_s\": %.2f, \"p50_ms\": %.3f, \"p90_ms\": %.3f, \"p99_ms\": %.3f, "
+           "\"p999_ms\": %.3f, "
            "\"cpu_s_server\": %.2f, \"cpu_s_client\": %.2f, \"peak_rss_mb_server\": %.1f, "
            "\"cpu_s_other\": %.2f, \"cpu_s_stolen\": %.2f, \"failed\": %llu%s}\n",
            size, (unsigned long long)n, s, n / s, n * (double)size / s / 1e6, pct(lat, .5),
-           pct(lat, .99), pct(lat, .999), c1 - c0, k1 - k0, peak_rss(O.pids),
+           pct(lat, .9), pct(lat, .99), pct(lat, .999), c1 - c0, k1 - k0, peak_rss(O.pids),
            std::max(0.0, m1 - m0 - (c1 - c0) - (k1 - k0)), s1 - s0, (unsigned long long)failed,
            extra);
     fflush(stdout);

@@ -24,7 +24,10 @@ row some_row(workload what) {
              .stolen = 0.2,
              .memory_peak_bytes = 64u << 20,
              .syncs = 2'500};
-  r.floors = {{1'024, 8'000, 8.2, 125us}, {65'536, 3'000, 200, 300us}, {262'144, 1'000, 256, 1ms}};
+  r.floors.writes = {
+      {{1'024, 8'000, 8.2, 125us}, {65'536, 3'000, 200, 300us}, {262'144, 1'000, 256, 1ms}}};
+  r.floors.confirm = {1'024, 5'000, 5.1, 200us};
+  r.floors.large = {8u << 20, 61, 512, 16ms};
   if (has_consumer(what))
     r.delivered = deliveries{.duplicates = 3, .publish_seconds = 9.5};
   return r;
@@ -67,6 +70,8 @@ TEST_CASE("a row tells what a message costs, and the floor of the disk beside it
   CHECK(j["floor"][0]["bytes"] == 1'024);
   CHECK(j["floor"][0]["p50_ms"] == 0.125);
   CHECK(j["floor"][2]["mb_per_s"] == 256);
+  CHECK(j["floor_large"]["mb_per_s"] == 512);
+  CHECK(j["floor_confirm"]["p50_ms"] == 0.2);
 }
 
 TEST_CASE("a row with a consumer tells duplicates and how long publishing took", "[row]") {
@@ -92,14 +97,14 @@ TEST_CASE("figures that cannot be believed say so", "[row]") {
   auto r = some_row(workload::publish);
   CHECK(doubts(r).empty());
   SECTION("faster than the disk") {
-    r.floors[2].megabytes_per_second = 2.5;
+    r.floors.large.megabytes_per_second = r.floors.writes[2].megabytes_per_second = 2.5;
     CHECK(doubts(r).size() == 1);
     CHECK(row_json(r, "1")["ratio_to_floor_256k"].is_null());
   }
   SECTION("a confirm in less than a sync takes") {
     r = some_row(workload::latency);
     CHECK(doubts(r).empty());
-    r.floors[0].median = 3ms;
+    r.floors.confirm.median = 3ms;
     CHECK(doubts(r).size() == 1);
   }
   SECTION("others at work") {

@@ -62,11 +62,15 @@ TEST_CASE("a speed far above the floor says that the floor was measured badly", 
 }
 
 TEST_CASE("a floor before and one after become their mean", "[disk_floor]") {
-  const std::vector<disk_floor> before{{1'024, 5'000, 5, 200'000ns},
-                                       {65'536, 3'000, 190, 300'000ns}};
-  const std::vector<disk_floor> after{{1'024, 7'000, 7, 100'000ns}, {65'536, 1'000, 70, 900'000ns}};
-  const auto mean = mean_of(before, after);
-  REQUIRE(mean.size() == 2);
+  const machine_floors before{{1'024, 4'000, 4, 250'000ns},
+                              {{{1'024, 5'000, 5, 200'000ns}, {65'536, 3'000, 190, 300'000ns}}},
+                              {8u << 20, 50, 400, 20ms}};
+  const machine_floors after{{1'024, 2'000, 2, 450'000ns},
+                             {{{1'024, 7'000, 7, 100'000ns}, {65'536, 1'000, 70, 900'000ns}}},
+                             {8u << 20, 25, 200, 40ms}};
+  const auto [confirm, mean, large] = mean_of(before, after);
+  CHECK(confirm.median == 350'000ns);
+  CHECK(large.megabytes_per_second == 300);
   CHECK(mean[0].bytes == 1'024);
   CHECK(mean[0].per_second == 6'000);
   CHECK(mean[0].megabytes_per_second == 6);
