@@ -15,6 +15,8 @@ result<void> store_impl::reserve(std::uint64_t bytes) {
 
 result<void> store_impl::prepare_commit(std::span<const entry> entries) {
   const auto bytes = frame_bytes({std::nullopt, entries});
+  if (!is_active_at_its_end() && has_ample_room(bytes))
+    return reserve(bytes);
   if (auto room = check_room(bytes, entries); !room)
     return room;
   if (auto sealed = poisoned_by(seal_if_due()); !sealed)

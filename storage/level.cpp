@@ -84,9 +84,9 @@ leveldb::Status level_context::sync_names(const std::string& path) const {
 }
 
 leveldb::Status level_context::create_file(const std::string& path, std::uint64_t bytes,
-                                           file_fill how) const {
+                                           file_fill how, const fill_pacer& pace) const {
   syncs_.add(how == file_fill::with_zeros ? 1 : 0);
-  return disk_->create(path, bytes, how);
+  return disk_->create(path, bytes, how, pace);
 }
 
 result<void> level_context::sync_file(journal_file& file, const std::string& path) const {

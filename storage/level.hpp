@@ -47,7 +47,7 @@ public:
   void make_directories(const std::string& path) const;
   /// `journal_disk::create`, with its sync counted. @pre there is a `disk`
   [[nodiscard]] leveldb::Status create_file(const std::string& path, std::uint64_t bytes,
-                                            file_fill how) const;
+                                            file_fill how, const fill_pacer& pace = {}) const;
   /// Syncs a file of the `disk`, counted. @errors `storage_failed`
   [[nodiscard]] result<void> sync_file(journal_file& file, const std::string& path) const;
   /// Makes a directory's names durable; an Env without a `disk` has its own rules.

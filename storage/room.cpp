@@ -94,6 +94,21 @@ result<void> store_impl::check_room(std::uint64_t bytes, std::span<const entry> 
   return check_room(bytes, write_class::control);
 }
 
+/// No disk takes the margin within that time. If another program reserves it all at once, the
+/// commit still has its preallocated segment, or is refused cleanly. LevelDB's writes always ask.
+bool store_impl::has_ample_room(std::uint64_t bytes) {
+  constexpr std::uint64_t margin_bytes = 1u << 30;
+  constexpr std::chrono::milliseconds valid_for{20};
+  if (!segments_ || options_.disk_free || bytes > margin_bytes / 1'024)
+    return false;
+  if (const auto time = std::chrono::steady_clock::now(); time >= ample_until_) {
+    if (room_for(write_class::payload) < margin_bytes + 2 * active_room())
+      return false;
+    ample_until_ = time + valid_for;
+  }
+  return true;
+}
+
 /// A full disk counts as full until publishing can go on, which takes a tenth more than the
 /// minimum.
 disk_pressure store_impl::measure_pressure() const {

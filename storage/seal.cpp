@@ -17,13 +17,16 @@ std::uint64_t store_impl::active_room() const {
 bool store_impl::is_active_too_large() const {
   constexpr std::uint64_t smallest_bytes = 8u << 20;
   const auto bytes = active_room();
-  return bytes >= options_.generation_bytes ||
-         (bytes >= smallest_bytes && bytes >= room_for(write_class::payload) / 2);
+  return bytes >= smallest_bytes && bytes >= room_for(write_class::payload) / 2;
+}
+
+bool store_impl::is_active_at_its_end() const {
+  return active_room() >= options_.generation_bytes ||
+         active_entries_ >= options_.generation_entries || active_->is_hurt();
 }
 
 result<void> store_impl::seal_if_due() {
-  if (!is_active_too_large() && active_entries_ < options_.generation_entries &&
-      !active_->is_hurt())
+  if (!is_active_at_its_end() && !is_active_too_large())
     return {};
   return seal();
 }

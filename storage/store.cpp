@@ -131,6 +131,8 @@ result<void> store_impl::write(const write_set& what) {
     ends.try_emplace(e.partition, log_end{index.last, index.next_offset});
   }
   check_chain(what.entries, std::move(ends));
+  if (!what.records.empty() || !what.promises.empty())
+    ample_until_ = {}; // these go to LevelDB
   if (auto room =
           what.entries.empty() ? check_room(0, write_class::state) : prepare_commit(what.entries);
       !room)

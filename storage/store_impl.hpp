@@ -191,6 +191,8 @@ private:
   [[nodiscard]] result<void> check_room(std::uint64_t bytes, write_class writes) const;
   /// Likewise, by the class of these entries.
   [[nodiscard]] result<void> check_room(std::uint64_t bytes, std::span<const entry> entries) const;
+  /// Whether the disk has just had so much space that a commit need not ask again.
+  [[nodiscard]] bool has_ample_room(std::uint64_t bytes);
   [[nodiscard]] disk_pressure measure_pressure() const;
 
   // ---- letters.cpp
@@ -233,6 +235,7 @@ private:
   /// at a start.
   [[nodiscard]] result<void> seal_if_due();
   [[nodiscard]] bool is_active_too_large() const;
+  [[nodiscard]] bool is_active_at_its_end() const;
   [[nodiscard]] result<void> seal();
   table_of_contents build_table(generation_batch& batch) const;
   void prepare_next();
@@ -330,8 +333,9 @@ private:
   std::uint64_t active_first_sequence_ = 1;
   std::uint64_t active_bytes_ = 0; ///< of its entries
   std::uint64_t active_entries_ = 0;
-  std::map<copy_name, letter_index> letters_of_ended_; ///< that may still be on the disk
-  disk_pressure pressure_ = disk_pressure::none;       ///< at the last step of tidying
+  std::map<copy_name, letter_index> letters_of_ended_;  ///< that may still be on the disk
+  std::chrono::steady_clock::time_point ample_until_{}; ///< of `has_ample_room`
+  disk_pressure pressure_ = disk_pressure::none;        ///< at the last step of tidying
   bool is_active_judged_ = false; ///< nothing in the active generation has died since
   std::future<result<generation_ptr>> next_;
   std::optional<failure> poisoned_;

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -37,6 +38,9 @@ enum class file_fill : std::uint8_t {
   allocated,  ///< only reserved; where the file system cannot do that, the file is empty
 };
 
+/// Called between pieces of zeros, with the share of the file that is written. It may sleep.
+using fill_pacer = std::function<void(double written)>;
+
 enum class file_use : std::uint8_t {
   read,
   scan, ///< reading from the first byte to the last
@@ -48,9 +52,9 @@ enum class file_use : std::uint8_t {
 class journal_disk {
 public:
   virtual ~journal_disk() = default;
-  /// Makes a file, in the place of one that has this name.
+  /// Makes a file, in the place of one that has this name. @param pace may be empty
   [[nodiscard]] virtual leveldb::Status create(const std::string& path, std::uint64_t bytes,
-                                               file_fill how) = 0;
+                                               file_fill how, const fill_pacer& pace) = 0;
   [[nodiscard]] virtual leveldb::Status open(const std::string& path, file_use use,
                                              std::unique_ptr<journal_file>& file) = 0;
   /// Makes the directory's names durable.

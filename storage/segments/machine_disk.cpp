@@ -27,7 +27,7 @@ using leveldb::Status;
 /// The disk begins with so many bytes of a frame while the next ones are copied.
 constexpr std::size_t call_bytes_max = 256u << 10;
 /// Zeros reach the disk in such pieces, so that a commit waits behind one at the most.
-constexpr std::size_t zeros_piece_bytes = 128u << 10;
+constexpr std::size_t zeros_piece_bytes = 32u << 10;
 
 Status last_error(const std::string& path) {
   const int error = errno;
@@ -102,9 +102,11 @@ public:
     return answer != 0 && errno == EOPNOTSUPP ? Status::OK() : outcome(answer);
   }
 
-  Status write_zeros(std::uint64_t bytes) {
+  Status write_zeros(std::uint64_t bytes, const fill_pacer& pace) {
     const std::string zeros(zeros_piece_bytes, '\0');
     for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {
+      if (pace && at > 0)
+        pace(static_cast<double>(at) / static_cast<double>(bytes));
       const std::array piece{std::string_view{zeros}.substr(0, bytes - at)};
       if (auto written = write(at, piece); !written.ok())
         return written;
@@ -171,14 +173,16 @@ private:
 
 class machine_files final : public journal_disk {
 public:
-  Status create(const std::string& path, std::uint64_t bytes, file_fill how) override {
+  Status create(const std::string& path, std::uint64_t bytes, file_fill how,
+                const fill_pacer& pace) override {
     machine_file file{path, O_WRONLY | O_CREAT | O_TRUNC};
     if (!file.is_open())
       return last_error(path);
     if (bytes == 0)
       return Status::OK();
     auto allocated = file.allocate(bytes);
-    return allocated.ok() && how == file_fill::with_zeros ? file.write_zeros(bytes) : allocated;
+    return allocated.ok() && how == file_fill::with_zeros ? file.write_zeros(bytes, pace)
+                                                          : allocated;
   }
 
   Status open(const std::string& path, file_use use, std::unique_ptr<journal_file>& file) override {

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <thread>
 #include <utility>
 
 namespace waybill {
@@ -45,12 +46,14 @@ std::string segment_pool::unused_path() {
   return options_.folder + "/" + segment_name(names_());
 }
 
-void segment_pool::prepare(const blank_order& order) {
+void segment_pool::prepare(const blank_order& order, double due) {
+  due_ = due;
   if (!prepared_.valid())
     prepared_ = worker_.ask([this, order] { return make(order); });
 }
 
 result<blank_segment> segment_pool::take(const blank_order& order) {
+  due_ = 1;
   if (!prepared_.valid())
     return make(order);
   auto made = prepared_.get();
@@ -86,8 +89,12 @@ result<blank_segment> segment_pool::make(const blank_order& order) {
   // A blank takes a small share of the room, so that no alarm comes much earlier for it.
   const auto share = options_.room() / 8 / journal_block_bytes * journal_block_bytes;
   blank_segment made{unused_path(), std::max(std::min(order.bytes, share), order.bytes_min), false};
+  const auto pace = [this](double written) {
+    if (written > due_)
+      std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  };
   const auto create = [&] {
-    return writes_in_place_ ? levels_.create_file(made.path, made.bytes, order.how)
+    return writes_in_place_ ? levels_.create_file(made.path, made.bytes, order.how, pace)
                             : levels_.create_file(made.path, 0, file_fill::allocated);
   };
   auto status = create();

@@ -6,6 +6,7 @@
 #include "storage/level.hpp"
 #include "storage/segments/journal_disk.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <future>
@@ -44,11 +45,16 @@ public:
   /// Removes what an earlier process has left in the folder, in the background. A crash can leave
   /// one file under two names, so none of them is used again.
   segment_pool(const level_context& levels, pool_options options);
+  ~segment_pool() { due_ = 1; }
+  segment_pool(const segment_pool&) = delete;
+  segment_pool& operator=(const segment_pool&) = delete;
 
   /// False on a copy-on-write file system: files begin empty there, and none is used again.
   [[nodiscard]] bool writes_in_place() const { return writes_in_place_; }
   /// Begins to make the next blank in the background, unless there is one.
-  void prepare(const blank_order& order);
+  /// @param due the share of its zeros that should be written by now. Beyond that they go slowly,
+  /// because a burst would delay the commits that share the disk.
+  void prepare(const blank_order& order, double due);
   /// The prepared blank if it is large enough, else one that is made now.
   /// @errors `disk_full`, `overloaded` (no descriptor), `storage_failed`
   [[nodiscard]] result<blank_segment> take(const blank_order& order);
@@ -69,6 +75,7 @@ private:
   const pool_options options_;
   bool writes_in_place_ = true;
   std::future<result<blank_segment>> prepared_;
+  std::atomic<double> due_ = 0;
 
   std::mutex mutex_; ///< guards the members below
   std::vector<blank_segment> spares_;

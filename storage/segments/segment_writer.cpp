@@ -21,6 +21,8 @@ constexpr std::uint64_t largest_segment_bytes = 64u << 20;
 constexpr std::uint64_t segment_growth = 4;
 /// Below this a frame's sync costs more than its bytes, so zeros written ahead pay.
 constexpr std::uint64_t small_frame_bytes = 32u << 10;
+/// The next segment is prepared while this part of the present one fills.
+constexpr double prepare_from_share = 0.125, prepare_by_share = 0.75;
 
 std::uint64_t draw_salt() {
   std::random_device source;
@@ -176,14 +178,16 @@ failure segment_writer::take_back(const leveldb::Status& status) {
 }
 
 void segment_writer::prepare_next() {
-  if (2 * used() < present_.bytes)
+  const auto share = static_cast<double>(used()) / static_cast<double>(present_.bytes);
+  if (share < prepare_from_share)
     return;
   // Zeros cost a second write of each byte, which bulk traffic cannot afford.
   const bool is_small = used() / present_.frames < small_frame_bytes;
   const auto most = is_small ? std::max(segment_bytes_max_ / segment_growth, smallest_segment_bytes)
                              : segment_bytes_max_;
   pool_.prepare({padded_to_block(std::min(segment_growth * present_.bytes, most)),
-                 2 * journal_block_bytes, is_small ? file_fill::with_zeros : file_fill::allocated});
+                 2 * journal_block_bytes, is_small ? file_fill::with_zeros : file_fill::allocated},
+                (share - prepare_from_share) / (prepare_by_share - prepare_from_share));
 }
 
 } // namespace waybill

@@ -174,7 +174,8 @@ public:
   void make_directories(const std::string& path);
 
   // ---- journal_disk ----------------------------------------------------------------------------
-  leveldb::Status create(const std::string& name, std::uint64_t bytes, file_fill how) override;
+  leveldb::Status create(const std::string& name, std::uint64_t bytes, file_fill how,
+                         const fill_pacer& pace) override;
   leveldb::Status open(const std::string& name, file_use use,
                        std::unique_ptr<journal_file>& file) override;
   leveldb::Status sync_directory(const std::string& name) override;

@@ -114,7 +114,8 @@ private:
 
 // ---- the journal's files -----------------------------------------------------------------------
 
-Status fault_env::create(const std::string& name, std::uint64_t bytes, file_fill how) {
+Status fault_env::create(const std::string& name, std::uint64_t bytes, file_fill how,
+                         const fill_pacer& /*pace*/) {
   lock held{mutex_};
   handle made{this, clean_path(name), nullptr, boot_};
   auto status = change_names(held, operation::create, made.path, [&]() -> Status {

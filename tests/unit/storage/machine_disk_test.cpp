@@ -58,13 +58,23 @@ TEST_CASE("a new file has its length and reads as zeros", "[segments][disk]") {
   const test::temporary_directory folder;
   const auto path = (folder.path() / "file").string();
   REQUIRE(machine_disk()
-              .create(path, 300'000, GENERATE(file_fill::with_zeros, file_fill::allocated))
+              .create(path, 300'000, GENERATE(file_fill::with_zeros, file_fill::allocated), {})
               .ok());
   std::unique_ptr<journal_file> file;
   REQUIRE(machine_disk().open(path, file_use::read, file).ok());
   std::string bytes;
   REQUIRE(file->read(0, 400'000, bytes).ok());
   CHECK(bytes == std::string(300'000, '\0'));
+}
+
+TEST_CASE("zeros are written in pieces, at their caller's pace", "[segments][disk]") {
+  const test::temporary_directory folder;
+  std::vector<double> shares;
+  REQUIRE(machine_disk()
+              .create((folder.path() / "file").string(), 128u << 10, file_fill::with_zeros,
+                      [&](double written) { shares.push_back(written); })
+              .ok());
+  CHECK(shares == std::vector{0.25, 0.5, 0.75});
 }
 
 TEST_CASE("a stopped node's backup by hard links opens after the node has gone on",
@@ -89,7 +99,7 @@ TEST_CASE("a stopped node's backup by hard links opens after the node has gone o
 TEST_CASE("a segment that a backup has linked is not used again", "[segments][disk]") {
   const test::temporary_directory folder;
   const auto path = folder.path() / "file";
-  REQUIRE(machine_disk().create(path, 4'096, file_fill::allocated).ok());
+  REQUIRE(machine_disk().create(path, 4'096, file_fill::allocated, {}).ok());
   std::unique_ptr<journal_file> file;
   CHECK(machine_disk().open(path, file_use::reuse, file).ok());
   std::filesystem::create_hard_link(path, folder.path() / "backup");
