@@ -18,7 +18,7 @@ class ack_pacer {
 public:
   using time = std::chrono::milliseconds;
   static constexpr time interval{100};
-  /// Of one interval. They go at once, so light traffic never waits.
+  /// Of an interval that follows a quiet one. They go at once, so light traffic never waits.
   static constexpr std::uint32_t immediate_calls = 64;
   /// Of one consumer. A crash redelivers them.
   static constexpr std::uint64_t waiting_messages_max = 64;
@@ -31,16 +31,18 @@ public:
   /// Counts a call that could wait. @returns whether it does, for `time_left`
   [[nodiscard]] bool defers(time now) {
     if (now >= ends_at_) {
+      was_busy_ = calls_ > immediate_calls && now < ends_at_ + interval;
       ends_at_ = now + interval;
       calls_ = 0;
     }
-    return ++calls_ > immediate_calls;
+    return ++calls_ > immediate_calls || was_busy_;
   }
   [[nodiscard]] time time_left(time now) const { return ends_at_ - now; }
 
 private:
   time ends_at_ = time::min();
   std::uint64_t calls_ = 0;
+  bool was_busy_ = false;
 };
 
 } // namespace waybill::amqp

@@ -13,7 +13,12 @@ TEST_CASE("Only acks beyond an interval's first ones wait, and only until it end
   CHECK(pacer.defers(time{1'030}));
   CHECK(pacer.time_left(time{1'030}) == time{70});
   CHECK(pacer.defers(time{1'099}));
-  CHECK(!pacer.defers(time{1'100}));
+  SECTION("and through the next interval") {
+    CHECK(pacer.defers(time{1'100}));
+    CHECK(pacer.time_left(time{1'100}) == ack_pacer::interval);
+  }
+  SECTION("but not after a pause") { CHECK(!pacer.defers(time{1'200})); }
+  CHECK(!pacer.defers(time{1'200}));
 }
 
 TEST_CASE("Acks do not wait once half of the credit is used") {
