@@ -173,10 +173,13 @@ std::string way_back_text(admin_api& depot, const seek_wish& s, const seek_effec
 
 std::uint64_t count_settled_by_all(const topic_info& topic, const group_info& group,
                                    const seek_effects& all) {
+  std::map<std::uint32_t, const group_partition_info*> by_number;
+  for (const auto& each : group.partitions)
+    by_number.emplace(each.partition, &each);
   std::uint64_t count = 0;
   for (const auto& [number, done] : all.partitions) {
-    const auto own = std::ranges::find(group.partitions, number, &group_partition_info::partition);
-    if (own == group.partitions.end() || number >= topic.partitions.size())
+    const auto* const own = by_number[number];
+    if (!own || number >= topic.partitions.size())
       continue;
     const auto& p = topic.partitions[number];
     const auto waiting =
