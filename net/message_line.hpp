@@ -3,6 +3,8 @@
 // wait in line are written together, and one that nobody waits for goes with the next.
 #pragma once
 
+#include "net/waybill.capnp.h"
+
 #include <capnp/message.h>
 #include <capnp/rpc-twoparty.h>
 #include <capnp/rpc.capnp.h>
@@ -85,7 +87,10 @@ private:
   /// delivery has come.
   [[nodiscard]] bool may_wait(segments message) const {
     capnp::SegmentArrayMessageReader reader{message};
-    const auto what = reader.getRoot<capnp::rpc::Message>();
+    const auto root = reader.getRoot<capnp::AnyStruct>();
+    if (const auto frame = root.as<wire::StreamFrame>(); frame.getMarker() == wire::STREAM_MARKER)
+      return frame.isDelivered();
+    const auto what = root.as<capnp::rpc::Message>();
     return what.isFinish() || (what.isReturn() && side_ == capnp::rpc::twoparty::Side::CLIENT);
   }
 

@@ -141,7 +141,7 @@ interface Session {
 
   subscribe @1 (topic :Text, group :Text, consumer :Text, creditMessages :UInt32,
                 creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool = false,
-                onRequest :Bool = false, exclusive :Bool = false)
+                onRequest :Bool = false, exclusive :Bool = false, streamTarget :UInt64 = 0)
       -> (outcome :SubscribeOutcome);
   # Joins a group, which is created (starting at the earliest message) if it does not exist. Partitions
   # without a leader are taken in when they have one.
@@ -152,10 +152,11 @@ interface Session {
   # `onRequest`: messages come only by `take`, until `setCredit` is called. `exclusive`: no other consumer of the
   # group gets credit meanwhile; `notAllowed` for whichever of two comes later. Not both: `badArgument`. An older
   # node passes over both.
+  # `streamTarget`: `receiver` in a StreamFrame; 0: the client takes no frames. A node may ignore it, and call `deliver`.
   subscribeWith @50 (topic :Text, group :Text, consumer :Text, creditMessages :UInt32,
                      creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool,
                      onRequest :Bool, exclusive :Bool, filter :Text, broadcast :Bool, expiresMs :UInt64,
-                     priority :Int32)
+                     priority :Int32, streamTarget :UInt64 = 0)
       -> (outcome :SubscribeOutcome);
   # As `subscribe`, in a finalized cluster. Answers when the group exists in every partition that has a leader.
   # `filter`: a new group gets it; `badArgument` if the group has another, or none. Empty: whichever the group has.
@@ -463,6 +464,7 @@ struct OpenProducerOutcome {
       # With the same `since` as when a batch was sent, a number above `last` was never taken. With another
       # one, nobody knows.
       topicId @6 :UInt64;
+      streamTarget @7 :UInt64;    # `producer` in a StreamFrame; 0: the node takes no frames
     }
     error @2 :Error;
   }
@@ -584,6 +586,7 @@ struct SubscribeOutcome {
       partitions @2 :UInt32;
       topicId @4 :UInt64;
       created @5 :List(UInt32);   # of `subscribeWith`: the partitions in which it has created the group
+      streamTarget @6 :UInt64;    # `subscription` in a StreamFrame; 0: the node takes no frames
     }
     error @3 :Error;
   }
@@ -762,6 +765,41 @@ struct SettleOutcome {
     }
     error @1 :Error;
   }
+}
+
+# ---- Streamed calls -----------------------------------------------------------------------------
+
+const streamMarker :UInt16 = 0x5742;
+
+struct StreamFrame {
+  # An optional, cheaper form of the four calls that every message needs, with their meaning and their limits. A frame
+  # is a message of its own on the RPC connection, between those of rpc.capnp, and takes effect in that order. Each call
+  # gets one answer, and nothing follows that. A frame with an unknown target or call closes the connection.
+  marker @0 :UInt16;              # streamMarker, where rpc.capnp's Message has its kind
+  call @1 :UInt64;                # chosen by the caller, and repeated by the answer
+  target @2 :UInt64;              # a `streamTarget`, valid while the caller holds that capability; 0: this is an answer
+  union {
+    failed @3 :Void;              # an answer in place of an RPC exception: the outcome is unknown
+    publish @4 :StreamedBatch;    # to a Producer
+    prepare @5 :StreamedBatch;
+    confirm @6 :PublishOutcome;   # the answer to both
+    deliver @7 :List(Chunk);      # to a Receiver
+    delivered @8 :Void;           # its answer
+    ack @9 :StreamedAck;          # to a Subscription
+    settled @10 :SettleOutcome;   # its answer
+  }
+}
+
+struct StreamedBatch {
+  partition @0 :UInt32;
+  number @1 :UInt64;
+  previous @2 :UInt64;
+  batch @3 :Data;
+}
+
+struct StreamedAck {
+  partition @0 :UInt32;
+  ranges @1 :List(Range);
 }
 
 # ---- Administration -----------------------------------------------------------------------------

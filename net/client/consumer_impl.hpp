@@ -263,6 +263,7 @@ private:
   static constexpr milliseconds pause_first = client_parts::look_again;
   std::shared_ptr<way> to_leader_; ///< none: over the client's own connection
   std::optional<wire::Subscription::Client> subscription_;
+  call_stream::remote streamed_;    ///< the same subscription
   std::uint32_t partitions_ = 0;    ///< of the topic
   bool is_asking_ = false;          ///< `subscribe` is not answered yet
   std::vector<settle_order> early_; ///< orders for messages delivered before that answer

@@ -14,7 +14,8 @@ using client_parts::steady_clock;
 
 namespace {
 
-constexpr std::size_t ack_calls_max = 4; ///< without an answer
+/// Without an answer: of one partition, and of all. Those of different partitions share a sync.
+constexpr std::size_t ack_calls_max = 4, all_ack_calls_max = 32;
 /// A partition that waits for replicas answers no ack. Its calls count only this long, so that
 /// other partitions' acks go on.
 constexpr milliseconds ack_patience{500};
@@ -56,6 +57,28 @@ std::vector<offset_range> lost_of(wire::SettleOutcome::Ok::Reader ok) {
   return lost;
 }
 
+using ack_response = kj::Own<wire::SettleOutcome::Reader>;
+
+kj::Promise<ack_response> call_ack(wire::Subscription::Client to,
+                                   const call_stream::remote& streamed, std::uint32_t partition,
+                                   const std::vector<offset_range>& ranges) {
+  const auto fill = [&](auto&& params) {
+    params.setPartition(partition);
+    client_parts::write_ranges(params.initRanges(static_cast<unsigned>(ranges.size())), ranges);
+  };
+  if (streamed) // the call holds the subscription until it is answered
+    return streamed
+        .call(2 * ranges.size() + 4,
+              [&](wire::StreamFrame::Builder frame) { fill(frame.initAck()); })
+        .then([to](call_stream::response&& got) {
+          return kj::attachVal(got.frame.getSettled(), kj::mv(got.message));
+        });
+  auto request = to.ackRequest();
+  fill(request);
+  return request.send().then(
+      [](auto&& got) { return kj::attachVal(got.getOutcome(), kj::mv(got)); });
+}
+
 } // namespace
 
 // ---- acks -------------------------------------------------------------------------------------
@@ -88,7 +111,7 @@ void consumer::impl::send_acks() {
   acks_at_.reset();
   const auto now = steady_clock::now();
   const auto is_in_time = [now](const auto& call) { return now - call.second < ack_patience; };
-  while (std::ranges::count_if(acking_, is_in_time) < std::ptrdiff_t{ack_calls_max}) {
+  while (std::ranges::count_if(acking_, is_in_time) < std::ptrdiff_t{all_ack_calls_max}) {
     auto taken = take_bundle();
     if (!taken)
       return;
@@ -102,10 +125,7 @@ void consumer::impl::send_acks() {
 
 void consumer::impl::send_bundle(std::uint32_t partition, ack_bundle bundle) {
   client_parts::merge_ranges(bundle.ranges);
-  auto request = subscription_->ackRequest();
-  request.setPartition(partition);
-  client_parts::write_ranges(request.initRanges(static_cast<unsigned>(bundle.ranges.size())),
-                             bundle.ranges);
+  auto answer = call_ack(*subscription_, streamed_, partition, bundle.ranges);
   acking_.emplace(partition, steady_clock::now());
   auto shared = std::make_shared<ack_bundle>(std::move(bundle));
   const auto answered = [this, partition, session = session_] {
@@ -114,12 +134,12 @@ void consumer::impl::send_bundle(std::uint32_t partition, ack_bundle bundle) {
     if (const auto its = acking_.find(partition); its != acking_.end())
       acking_.erase(its);
   };
-  core_->net()->tasks().add(request.send().then(
-      [self = shared_from_this(), partition, shared, answered](auto&& response) {
+  core_->net()->tasks().add(answer.then(
+      [self = shared_from_this(), partition, shared, answered](ack_response&& outcome) {
         answered();
         if (auto* net = self->over())
           net->heard();
-        self->ack_answered(partition, *shared, response.getOutcome());
+        self->ack_answered(partition, *shared, *outcome);
         self->send_acks();
       },
       [self = shared_from_this(), partition, shared, answered,

@@ -3,6 +3,8 @@
 
 #include "net/client/wire_values.hpp"
 
+#include <kj/debug.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -42,8 +44,11 @@ wire_failure unknown_answer() {
 /// The capability that the node calls. The connection may keep it alive beyond the consumer.
 class consumer::impl::receiver final : public wire::Receiver::Server {
 public:
-  receiver(std::weak_ptr<impl> owner, std::uint64_t generation)
-      : owner_{std::move(owner)}, generation_{generation} {}
+  receiver(std::weak_ptr<impl> owner, std::uint64_t generation, std::shared_ptr<call_stream> calls)
+      : owner_{std::move(owner)}, generation_{generation},
+        target_{std::move(calls), std::bind_front(&receiver::take_frame, this)} {}
+
+  [[nodiscard]] std::uint64_t stream_target() const { return target_.id(); }
 
   kj::Promise<void> deliver(DeliverContext context) override {
     if (const auto self = owner_.lock())
@@ -71,8 +76,17 @@ public:
   }
 
 private:
+  void take_frame(wire::StreamFrame::Reader frame,
+                  const std::shared_ptr<call_stream::responder>& to) {
+    KJ_REQUIRE(frame.isDeliver(), "a receiver does not take this StreamFrame");
+    if (const auto self = owner_.lock())
+      self->delivered(generation_, frame.getDeliver());
+    to->answer([](wire::StreamFrame::Builder made) { made.setDelivered(); });
+  }
+
   std::weak_ptr<impl> owner_;
   std::uint64_t generation_;
+  call_stream::target target_;
 };
 
 // ---- sessions ---------------------------------------------------------------------------------
@@ -153,7 +167,10 @@ void consumer::impl::send_subscription(Request request, client_parts::link& net)
   request.setConsumer(options_.name);
   request.setCreditMessages(credit);
   request.setCreditBytes(options_.credit_bytes);
-  request.setReceiver(kj::heap<receiver>(weak_from_this(), generation));
+  streamed_ = {net.calls()};
+  auto made = kj::heap<receiver>(weak_from_this(), generation, net.calls());
+  request.setStreamTarget(made->stream_target());
+  request.setReceiver(kj::mv(made));
   request.setAcceptsCompressed(true);
   request.setOnRequest(options_.on_request);
   request.setExclusive(options_.exclusive);
@@ -218,6 +235,7 @@ void consumer::impl::subscribed(wire::SubscribeOutcome::Reader outcome) {
   }
   const auto ok = outcome.getOk();
   subscription_ = ok.getSubscription();
+  streamed_.id = ok.getStreamTarget();
   partitions_ = ok.getPartitions();
   core_->known.saw_topic(topic_, ok.getTopicId());
   pause_ = pause_first;

@@ -2,6 +2,7 @@
 // node tries only that node. Loop thread only.
 #pragma once
 
+#include "net/call_stream.hpp"
 #include "net/client/core.hpp"
 #include "net/client/traffic.hpp"
 #include "net/waybill.capnp.h"
@@ -80,6 +81,8 @@ public:
   [[nodiscard]] bool is_up() const noexcept { return session_.get() != nullptr; }
   /// @pre is_up()
   [[nodiscard]] wire::Session::Client session() { return session_->session; }
+  /// The streamed calls of that session. @pre is_up()
+  [[nodiscard]] const std::shared_ptr<call_stream>& calls() const { return session_->calls; }
   /// The name of the node that answers. @pre is_up()
   [[nodiscard]] const std::string& node() const { return session_->node; }
   /// Whom that node takes the client for. @pre is_up()
@@ -144,8 +147,10 @@ private:
     std::uint64_t number = 0;
     kj::Own<tls::stream> stream;
     kj::Own<capnp::MessageStream> messages;
+    std::shared_ptr<call_stream> calls;
     kj::Own<capnp::TwoPartyVatNetwork> network;
     kj::Own<capnp::RpcSystem<capnp::rpc::twoparty::VatId>> rpc;
+    std::shared_ptr<void> calls_connected;
     kj::Maybe<traffic> line;
     wire::Session::Client session = nullptr; // before `rpc` goes, so last
   };

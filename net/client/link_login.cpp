@@ -94,7 +94,9 @@ kj::Promise<void> link::log_in(const server_address& server, kj::Own<tls::stream
   parts->number = ++sessions_;
   constexpr auto side = capnp::rpc::twoparty::Side::CLIENT;
   auto messages = kj::heap<message_line>(*stream, timer_, side);
-  parts->network = kj::heap<capnp::TwoPartyVatNetwork>(*messages, side, reader_options());
+  parts->calls = std::make_shared<call_stream>(*messages, 0); // deliveries are answered at once
+  parts->network = kj::heap<capnp::TwoPartyVatNetwork>(*parts->calls, side, reader_options());
+  parts->calls_connected = parts->calls->connect(*parts->network);
   messages->serve(*parts->network);
   parts->messages = kj::mv(messages);
   parts->stream = kj::mv(stream);

@@ -139,6 +139,7 @@ private:
     std::optional<failure> out_of_service;
     way_handle over; ///< the way on which the producer is open for this lane
     std::optional<wire::Producer::Client> holder; ///< the opening on `over`; none: not open
+    call_stream::remote streamed;                 ///< the same opening
     way_handle to_leader;                         ///< the way to the leader, as far as is known
     bool is_elsewhere = false;                    ///< the last confirm said that another node leads
     opening_turn opening;
@@ -156,6 +157,7 @@ private:
     /// partitions.
     std::map<std::uint32_t, batch_number> lanes{};
     std::uint64_t id = 0;
+    std::shared_ptr<call_stream> calls{}; ///< of the session that was asked
   };
   struct pending_decision {
     receipt prepared;
@@ -206,8 +208,8 @@ private:
   void expire(std::uint32_t partition, steady_time now);
   void send_all(steady_time now);
   void send(lane& l, std::size_t at, steady_time now);
-  template <class Request>
-  void call_with_batch(Request request, const batch_handle& b, std::size_t size);
+  template <class Response>
+  void await_confirm(kj::Promise<Response> answer, const batch_handle& b, std::size_t size);
   void number(lane& l, std::size_t at);
   void answered(const batch_handle& b, std::uint64_t send_id, wire::PublishOutcome::Reader outcome);
   void turned_down(const batch_handle& b, const failure& why, bool retry);
@@ -266,7 +268,7 @@ private:
   [[nodiscard]] bool is_awaited(const opening& asked) const;
   void opened(const opening& asked, wire::OpenProducerOutcome::Reader outcome);
   void open_again(const opening& asked);
-  void first_opened(const way_handle& over, wire::OpenProducerOutcome::Ok::Reader ok);
+  void first_opened(const opening& asked, wire::OpenProducerOutcome::Ok::Reader ok);
   void not_open_at_first(std::uint32_t partition, const failure& why);
   void lanes_opened(const opening& asked, wire::OpenProducerOutcome::Ok::Reader ok);
   void not_opened(lane& l, const failure& why);

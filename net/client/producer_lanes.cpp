@@ -35,6 +35,26 @@ milliseconds gather_max(const producer_options& o) {
   return std::max({o.linger, milliseconds{10}, o.retry.delivery_timeout / 100});
 }
 
+template <class Params>
+void write_batch(Params& to, const outgoing_batch& b, std::size_t size) {
+  to.setPartition(b.partition);
+  to.setNumber(b.number.value);
+  to.setPrevious(b.previous.value);
+  auto bytes = to.initBatch(static_cast<unsigned>(size));
+  if (b.compressed)
+    b.compressed->copy(bytes.asChars().begin(), size);
+  else
+    client_parts::encode_batch(b, bytes);
+}
+
+template <class Results>
+wire::PublishOutcome::Reader confirm_in(const capnp::Response<Results>& from) {
+  return from.getOutcome();
+}
+wire::PublishOutcome::Reader confirm_in(const call_stream::response& from) {
+  return from.frame.getConfirm();
+}
+
 } // namespace
 
 // ---- the pump ---------------------------------------------------------------------------------
@@ -242,31 +262,34 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   const auto size = b->compressed ? b->compressed->size() : client_parts::encoded_bytes(*b);
   const capnp::MessageSize hint{size / sizeof(capnp::word) + 32, 1};
   *l.over->net->load() += size;
-  if (b->transactions.empty())
-    call_with_batch(l.holder->publishRequest(hint), b, size);
+  const auto call = [&](auto request) {
+    write_batch(request, *b, size);
+    await_confirm(request.send(), b, size);
+  };
+  auto write_frame = [&](wire::StreamFrame::Builder frame) {
+    auto params = b->transactions.empty() ? frame.initPublish() : frame.initPrepare();
+    write_batch(params, *b, size);
+  };
+  if (l.streamed) // the call holds the opening, so that it is answered even if the lane moves
+    await_confirm(l.streamed.call(hint.wordCount, write_frame).attach(kj::cp(*l.holder)), b, size);
+  else if (b->transactions.empty())
+    call(l.holder->publishRequest(hint));
   else
-    call_with_batch(l.holder->prepareRequest(hint), b, size);
+    call(l.holder->prepareRequest(hint));
 }
 
-template <class Request>
-void producer::impl::call_with_batch(Request request, const batch_handle& b, std::size_t size) {
+template <class Response>
+void producer::impl::await_confirm(kj::Promise<Response> answer, const batch_handle& b,
+                                   std::size_t size) {
   const auto& l = lanes_[b->partition];
-  request.setPartition(b->partition);
-  request.setNumber(b->number.value);
-  request.setPrevious(b->previous.value);
-  auto bytes = request.initBatch(static_cast<unsigned>(size));
-  if (b->compressed)
-    b->compressed->copy(bytes.asChars().begin(), size);
-  else
-    client_parts::encode_batch(*b, bytes);
   const auto load = l.over->net->load();
-  core_->net()->tasks().add(request.send().then(
+  core_->net()->tasks().add(answer.then(
       [self = shared_from_this(), b, id = b->current_send, over = l.over, load,
        size](auto&& response) {
         --over->calls;
         *load -= size;
         over->heard();
-        self->answered(b, id, response.getOutcome());
+        self->answered(b, id, confirm_in(response));
         self->pump_soon();
       },
       [self = shared_from_this(), b, id = b->current_send, over = l.over, load,

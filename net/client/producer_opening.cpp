@@ -25,8 +25,8 @@ constexpr milliseconds wait_told_max{60'000};
 /// A node without `openProducerWithin` waits three seconds for a blocked partition.
 constexpr milliseconds older_node_answers_within{4'000};
 
-std::uint64_t since_in(wire::OpenProducerOutcome::Ok::Reader ok, std::uint32_t partition) {
-  const auto all = ok.getSince();
+/// The caller gets the list once: each time counts all of it against the reader's limit.
+std::uint64_t since_in(capnp::List<std::uint64_t>::Reader all, std::uint32_t partition) {
   return partition < all.size() ? all[partition] : 0;
 }
 } // namespace
@@ -42,9 +42,9 @@ void producer::impl::open_lanes(steady_time now) {
     return;
   }
   std::map<std::pair<way_handle, bool>, opening> due; ///< the name is taken over once in a lane
-  auto wanted = active_;
-  // An opening tells whether they have a leader now.
-  wanted.insert(leaderless_.begin(), leaderless_.end());
+  std::vector<std::uint32_t> wanted;
+  // An opening tells whether the leaderless ones have a leader now.
+  std::ranges::set_union(active_, leaderless_, std::back_inserter(wanted));
   for (const auto partition : wanted) {
     auto& l = lanes_[partition];
     const bool is_idle = l.queue.empty();
@@ -85,6 +85,7 @@ void producer::impl::ask_to_open(opening what) {
   if (!net || !what.over->is_up())
     return; // the next session opens again
   what.id = ++openings_;
+  what.calls = what.over->net->calls();
   if (what.lanes.empty())
     first_opening_.under_way = what.id;
   for (const auto& [partition, confirmed] : what.lanes)
@@ -185,7 +186,7 @@ void producer::impl::opened(const opening& asked, wire::OpenProducerOutcome::Rea
                                 "', or batch numbers in them, that this producer cannot match: was "
                                 "the topic deleted and created again?"});
   else if (asked.lanes.empty())
-    first_opened(asked.over, ok);
+    first_opened(asked, ok);
   else
     lanes_opened(asked, ok);
   pump_soon();
@@ -205,9 +206,9 @@ void producer::impl::open_again(const opening& asked) {
   ask_to_open(std::move(again));
 }
 
-void producer::impl::first_opened(const way_handle& over,
-                                  wire::OpenProducerOutcome::Ok::Reader ok) {
+void producer::impl::first_opened(const opening& asked, wire::OpenProducerOutcome::Ok::Reader ok) {
   const auto last = ok.getLast();
+  const auto known_since = ok.getSince();
   const auto messages = ok.getLastMessages();
   const std::lock_guard lock{mutex_};
   lanes_.resize(last.size());
@@ -219,17 +220,18 @@ void producer::impl::first_opened(const way_handle& over,
     const bool is_open = !l.out_of_service && !l.has_no_leader;
     first_last_.push_back({batch_number{last[p]}, p < messages.size() ? messages[p] : 0, is_open});
     l.known = l.last = first_last_.back().number;
-    first_since_.push_back(l.since = is_open ? since_in(ok, p) : 0);
+    first_since_.push_back(l.since = is_open ? since_in(known_since, p) : 0);
     if (!is_open)
       continue;
-    l.over = over;
+    l.over = asked.over;
     l.holder = ok.getProducer();
+    l.streamed = {asked.calls, ok.getStreamTarget()};
     l.was_open = true;
     l.earlier = l.known;
   }
   first_topic_id_ = ok.getTopicId();
   core_->known.saw_topic(topic_, first_topic_id_);
-  limits_ = over->net->limits();
+  limits_ = asked.over->net->limits();
   is_ready_ = true;
   changed_.notify_all();
 }
@@ -245,6 +247,7 @@ void producer::impl::not_open_at_first(std::uint32_t partition, const failure& w
 }
 
 void producer::impl::lanes_opened(const opening& asked, wire::OpenProducerOutcome::Ok::Reader ok) {
+  const auto last = ok.getLast(), known_since = ok.getSince();
   std::map<std::uint32_t, failure> closed;
   for (const auto each : ok.getOutOfService())
     closed.emplace(each.getPartition(), client_parts::to_failure(each.getError()).why);
@@ -273,15 +276,16 @@ void producer::impl::lanes_opened(const opening& asked, wire::OpenProducerOutcom
     l.out_of_service.reset();
     l.over = asked.over;
     l.holder = ok.getProducer();
+    l.streamed = {asked.calls, ok.getStreamTarget()};
     if (!std::exchange(l.was_open, true))
-      l.earlier = batch_number{ok.getLast()[partition]};
+      l.earlier = batch_number{last[partition]};
     open.push_back(partition);
   }
   for (const auto partition : open) {
     // The answer that said "forgotten" may have been lost. `since` tells it all the same.
-    const auto since = since_in(ok, partition);
+    const auto since = since_in(known_since, partition);
     const auto before = std::exchange(lanes_[partition].since, since);
-    resume_lane(partition, batch_number{ok.getLast()[partition]}, asked.lanes.at(partition),
+    resume_lane(partition, batch_number{last[partition]}, asked.lanes.at(partition),
                 asked.was_forgotten || (before != 0 && since != 0 && since != before));
   }
 }

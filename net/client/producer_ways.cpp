@@ -104,6 +104,7 @@ void producer::impl::way_refused(const way& w, const failure& why) {
 /// The lane is opened anew, on any way, before it sends more.
 void producer::impl::close(lane& l) {
   l.holder.reset();
+  l.streamed = {};
   l.over.reset();
   l.opening = {};
   rewind(l, 0, {});

@@ -17,6 +17,8 @@ constexpr std::size_t unanswered_deliveries_max = 8;   ///< as the schema says
 constexpr std::uint64_t delivery_bytes_max = 1u << 20; ///< of one call, beyond its first chunk
 constexpr std::uint64_t lease_ms_beyond_any = 1ull << 40;
 
+using responder_ptr = std::shared_ptr<call_stream::responder>;
+
 template <class Answer>
 client_answer as_answer(result<Answer>&& outcome) {
   return outcome ? client_answer{*std::move(outcome)} : client_answer{outcome.error()};
@@ -55,9 +57,19 @@ void count_confirm(edge_counters& edges, std::optional<std::uint32_t> sent,
                                         .stored = outcome->messages});
 }
 
+/// Copied: the reader dies with the call, the batch may wait in a mailbox.
+template <class Params>
+frontend::numbered_batch batch_in(Params params) {
+  const auto chars = params.getBatch().asChars();
+  return {params.getPartition(), batch_number{params.getNumber()},
+          batch_number{params.getPrevious()}, batch_with_room({chars.begin(), chars.size()})};
+}
+
 class producer_service final : public wire::Producer::Server {
 public:
-  explicit producer_service(edge_counters& edges) : edges_{edges} {}
+  producer_service(edge_counters& edges, std::shared_ptr<call_stream> calls)
+      : edges_{edges}, target_{std::move(calls),
+                               std::bind_front(&producer_service::take_frame, this)} {}
 
   kj::Promise<void> open(frontend::client_context& client, open_producer_call request,
                          std::function<wire::OpenProducerOutcome::Builder()> outcome) {
@@ -69,6 +81,7 @@ public:
             return write(outcome().initError(), opened.error());
           auto ok = outcome().initOk();
           ok.setProducer(thisCap());
+          ok.setStreamTarget(target_.id());
           write_places(ok, opened->partitions);
           ok.setTopicId(opened->topic.value);
         }));
@@ -80,20 +93,12 @@ public:
 
   template <class Context>
   kj::Promise<void> send(Context context) {
-    const auto params = context.getParams();
-    const auto chars = params.getBatch().asChars();
-    const std::string_view batch{chars.begin(), chars.size()};
     pending_reply reply;
-    // Copied: the reader dies with the call, the batch may wait in a mailbox.
-    producer_->publish({params.getPartition(), batch_number{params.getNumber()},
-                        batch_number{params.getPrevious()}, batch_with_room(batch),
-                        std::is_same_v<Context, PrepareContext>},
-                       reply.with([this, context, sent = messages_in_batch(batch)](
-                                      result<publish_outcome>&& outcome) mutable {
-                         count_confirm(edges_, sent, outcome);
-                         write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(),
-                               as_answer(std::move(outcome)));
-                       }));
+    auto batch = batch_in(context.getParams());
+    batch.is_prepared = std::is_same_v<Context, PrepareContext>;
+    pass_on(std::move(batch), reply.with([context](const client_answer& answer) mutable {
+      write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), answer);
+    }));
     context.releaseParams();
     return reply.promise();
   }
@@ -105,7 +110,27 @@ public:
   }
 
 private:
+  void take_frame(wire::StreamFrame::Reader frame, responder_ptr to) {
+    KJ_REQUIRE(frame.isPublish() || frame.isPrepare(), "a producer does not take this StreamFrame");
+    auto batch = batch_in(frame.isPublish() ? frame.getPublish() : frame.getPrepare());
+    batch.is_prepared = frame.isPrepare();
+    pass_on(std::move(batch), [to = std::move(to)](const client_answer& answer) {
+      to->answer([&](wire::StreamFrame::Builder made) { write(made.initConfirm(), answer); });
+    });
+  }
+
+  template <class Then>
+  void pass_on(frontend::numbered_batch batch, Then then) {
+    const auto sent = messages_in_batch(batch.bytes.view());
+    producer_->publish(std::move(batch), [this, sent, then = std::move(then)](
+                                             result<publish_outcome>&& outcome) mutable {
+      count_confirm(edges_, sent, outcome);
+      then(as_answer(std::move(outcome)));
+    });
+  }
+
   edge_counters& edges_;
+  call_stream::target target_;
   std::unique_ptr<frontend::producer> producer_;
 };
 
@@ -115,8 +140,9 @@ class subscription_service final : public wire::Subscription::Server,
                                    private frontend::subscription_listener,
                                    private kj::TaskSet::ErrorHandler {
 public:
-  subscription_service(frontend::node_services& node, wire::Receiver::Client receiver)
-      : node_{node}, receiver_{kj::mv(receiver)} {}
+  subscription_service(frontend::node_services& node, wire::Receiver::Client receiver,
+                       call_stream::remote streamed)
+      : node_{node}, receiver_{kj::mv(receiver)}, streamed_{std::move(streamed)} {}
 
   kj::Promise<void> open(frontend::client_context& client, subscribe_call request,
                          std::function<wire::SubscribeOutcome::Builder()> outcome) {
@@ -128,6 +154,7 @@ public:
                                    return write(outcome().initError(), opened.error());
                                  auto ok = outcome().initOk();
                                  ok.setSubscription(thisCap());
+                                 ok.setStreamTarget(target_.id());
                                  ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
                                  ok.setPartitions(opened->partitions);
                                  ok.setTopicId(opened->topic.value);
@@ -157,7 +184,9 @@ public:
     if (params.getDelayMs() >= 0)
       request.span = milliseconds{params.getDelayMs()};
     request.reason = read(params.getReason());
-    return settle(context, std::move(request));
+    pending_reply reply;
+    source_->settle(params.getPartition(), std::move(request), answering(context, reply));
+    return reply.promise();
   }
 
   kj::Promise<void> setCredit(SetCreditContext context) override {
@@ -190,26 +219,39 @@ public:
   }
 
 private:
-  template <class Context>
-  kj::Promise<void> settle_ranges(Context& context, settle_request request) {
-    const auto ranges = context.getParams().getRanges();
-    if (ranges.size() > frontend::settled_ranges_max) { // before they are copied
-      write(context.getResults().initOutcome().initError(),
-            frontend::too_many("ranges", frontend::settled_ranges_max));
-      return kj::READY_NOW;
-    }
+  using settle_callback = frontend::callback<result<settle_outcome>>;
+
+  void take_frame(wire::StreamFrame::Reader frame, responder_ptr to) {
+    KJ_REQUIRE(frame.isAck(), "a subscription does not take this StreamFrame");
+    settle_ranges(frame.getAck(), {0, {}, settle_kind::ack, {}},
+                  [to = std::move(to)](result<settle_outcome>&& outcome) {
+                    to->answer([&](wire::StreamFrame::Builder made) {
+                      write(made.initSettled(), as_answer(std::move(outcome)));
+                    });
+                  });
+  }
+
+  template <class Params>
+  void settle_ranges(Params params, settle_request request, settle_callback then) {
+    const auto ranges = params.getRanges();
+    if (ranges.size() > frontend::settled_ranges_max) // before they are copied
+      return then(frontend::too_many("ranges", frontend::settled_ranges_max));
     request.ranges = read(ranges);
-    return settle(context, std::move(request));
+    source_->settle(params.getPartition(), std::move(request), std::move(then));
   }
 
   template <class Context>
-  kj::Promise<void> settle(Context& context, settle_request request) {
+  kj::Promise<void> settle_ranges(Context& context, settle_request request) {
     pending_reply reply;
-    source_->settle(context.getParams().getPartition(), std::move(request),
-                    reply.with([context](result<settle_outcome>&& outcome) mutable {
-                      write(context.getResults().initOutcome(), as_answer(std::move(outcome)));
-                    }));
+    settle_ranges(context.getParams(), std::move(request), answering(context, reply));
     return reply.promise();
+  }
+
+  template <class Context>
+  static settle_callback answering(Context& context, const pending_reply& reply) {
+    return reply.with([context](result<settle_outcome>&& outcome) mutable {
+      write(context.getResults().initOutcome(), as_answer(std::move(outcome)));
+    });
   }
 
   void delivered(std::size_t /*new_chunks*/) override {
@@ -225,14 +267,26 @@ private:
     return false;
   }
 
-  void send(const chunks& some) {
+  kj::Promise<void> call_receiver(const chunks& some) {
     std::uint64_t words = 64;
     for (const auto& each : some)
       words += each.batch.size() / 8 + 17 + 3 * each.messages.size();
+    const auto count = static_cast<kj::uint>(some.size());
+    if (streamed_)
+      return streamed_
+          .call(words,
+                [&](wire::StreamFrame::Builder frame) {
+                  write(frame.initDeliver(count), some.data());
+                })
+          .ignoreResult();
     auto request = receiver_.deliverRequest(capnp::MessageSize{words, 0});
-    write(request.initChunks(static_cast<kj::uint>(some.size())), some.data());
+    write(request.initChunks(count), some.data());
+    return request.send().ignoreResult();
+  }
+
+  void send(const chunks& some) {
     ++unanswered_;
-    calls_.add(request.send().ignoreResult().then([this] {
+    calls_.add(call_receiver(some).then([this] {
       --unanswered_;
       if (std::exchange(is_probed_, false))
         source_->confirm_alive();
@@ -271,6 +325,9 @@ private:
 
   frontend::node_services& node_;
   wire::Receiver::Client receiver_;
+  const call_stream::remote streamed_; ///< the same receiver
+  call_stream::target target_{streamed_.over,
+                              std::bind_front(&subscription_service::take_frame, this)};
   std::unique_ptr<frontend::subscription> source_;
   std::size_t unanswered_ = 0;
   bool is_probed_ = false; ///< the session must hear of the next answer
@@ -280,16 +337,19 @@ private:
 } // namespace
 
 kj::Promise<void> serve_producer(frontend::client_context& client, open_producer_call request,
+                                 std::shared_ptr<call_stream> calls,
                                  std::function<wire::OpenProducerOutcome::Builder()> outcome) {
-  auto service = kj::heap<producer_service>(*client.node().context->figures->edges);
+  auto service =
+      kj::heap<producer_service>(*client.node().context->figures->edges, std::move(calls));
   auto opening = service->open(client, std::move(request), std::move(outcome));
   return opening.attach(wire::Producer::Client{kj::mv(service)});
 }
 
 kj::Promise<void> serve_subscription(frontend::client_context& client, subscribe_call request,
-                                     wire::Receiver::Client receiver,
+                                     wire::Receiver::Client receiver, call_stream::remote streamed,
                                      std::function<wire::SubscribeOutcome::Builder()> outcome) {
-  auto service = kj::heap<subscription_service>(client.node(), kj::mv(receiver));
+  auto service =
+      kj::heap<subscription_service>(client.node(), kj::mv(receiver), std::move(streamed));
   auto opening = service->open(client, std::move(request), std::move(outcome));
   return opening.attach(wire::Subscription::Client{kj::mv(service)});
 }

@@ -1,6 +1,7 @@
 // The producers and subscriptions that a session opens for its client. On the loop.
 #pragma once
 
+#include "net/call_stream.hpp"
 #include "net/frontend/client_context.hpp"
 #include "net/waybill.capnp.h"
 
@@ -10,10 +11,11 @@ namespace waybill::rpc {
 /// @param outcome is called once, then
 [[nodiscard]] kj::Promise<void>
 serve_producer(frontend::client_context& client, open_producer_call request,
+               std::shared_ptr<call_stream> calls,
                std::function<wire::OpenProducerOutcome::Builder()> outcome);
 [[nodiscard]] kj::Promise<void>
 serve_subscription(frontend::client_context& client, subscribe_call request,
-                   wire::Receiver::Client receiver,
+                   wire::Receiver::Client receiver, call_stream::remote streamed,
                    std::function<wire::SubscribeOutcome::Builder()> outcome);
 
 } // namespace waybill::rpc

@@ -43,9 +43,10 @@ struct served_client::rpc_parts {
         line{of.stream_, of.on().timer(), capnp::rpc::twoparty::Side::SERVER},
         stream{line, std::max(calls_least, limits.connection_bytes_max / call_bytes),
                limits.batch_bytes_max + slack_bytes, [&of] { return of.is_established(); }},
-        network{stream, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
+        calls{std::make_shared<call_stream>(stream, limits.connection_bytes_max)},
+        network{*calls, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
         // NOLINTNEXTLINE(cppcoreguidelines-slicing): a typed client adds only a vtable
-        rpc{capnp::makeRpcServer(network, make_depot(of.self_))} {
+        rpc{capnp::makeRpcServer(network, make_depot(of.self_, calls))} {
     line.read_from(*input);
     line.serve(network);
     rpc.setFlowLimit(limits.connection_bytes_max / sizeof(capnp::word));
@@ -53,8 +54,10 @@ struct served_client::rpc_parts {
   kj::Own<kj::AsyncInputStream> input;
   message_line line;
   heedful_stream stream;
+  std::shared_ptr<call_stream> calls;
   capnp::TwoPartyVatNetwork network;
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc;
+  std::shared_ptr<void> calls_connected = calls->connect(network);
 };
 
 served_client::served_client(frontend::accepted_socket socket) : connection{std::move(socket)} {}

@@ -31,7 +31,8 @@ using any_context = capnp::CallContext<capnp::AnyPointer, capnp::AnyPointer>;
 
 class session_service final : public wire::Session::Server {
 public:
-  explicit session_service(frontend::client_context::pointer client) : client_{std::move(client)} {}
+  session_service(frontend::client_context::pointer client, std::shared_ptr<call_stream> calls)
+      : client_{std::move(client)}, calls_{std::move(calls)} {}
 
   kj::Promise<void> openProducer(OpenProducerContext context) override { return open(context); }
   kj::Promise<void> openProducerWithin(OpenProducerWithinContext context) override {
@@ -47,7 +48,7 @@ public:
     asked.named = read(params.getNaming());
     if constexpr (std::is_same_v<Context, OpenProducerWithinContext>)
       asked.wait_max = std::chrono::milliseconds{params.getWaitMs()};
-    return serve_producer(*client_, std::move(asked),
+    return serve_producer(*client_, std::move(asked), calls_,
                           [context]() mutable { return context.getResults().initOutcome(); });
   }
 
@@ -74,7 +75,7 @@ public:
                                params.getExclusive(),
                                0,
                                std::move(settings)},
-                              params.getReceiver(),
+                              params.getReceiver(), {calls_, params.getStreamTarget()},
                               [context]() mutable { return context.getResults().initOutcome(); });
   }
 
@@ -107,13 +108,15 @@ private:
   }
 
   const frontend::client_context::pointer client_;
+  const std::shared_ptr<call_stream> calls_;
 };
 
 // ---- Depot --------------------------------------------------------------------------------------
 
 class depot_service final : public wire::Depot::Server {
 public:
-  explicit depot_service(served_client::handle over) : over_{std::move(over)} {}
+  depot_service(served_client::handle over, std::shared_ptr<call_stream> calls)
+      : over_{std::move(over)}, calls_{std::move(calls)} {}
 
   kj::Promise<void> login(LoginContext context) override {
     auto* const over = *over_;
@@ -133,7 +136,7 @@ public:
     }
     pending_reply reply;
     over->open_session(read(params.getUser()), given, read(params.getClient()),
-                       reply.with([over, context](const result<void>& admitted) mutable {
+                       reply.with([this, over, context](const result<void>& admitted) mutable {
                          auto outcome = context.getResults().initOutcome();
                          if (admitted)
                            write_login(outcome.initOk(), over->client());
@@ -144,11 +147,11 @@ public:
   }
 
 private:
-  static void write_login(wire::LoginOutcome::Ok::Builder to,
-                          const frontend::client_context::pointer& client) {
+  void write_login(wire::LoginOutcome::Ok::Builder to,
+                   const frontend::client_context::pointer& client) const {
     const auto& node = *client->node().context;
     const auto& bounds = node.bounds.net;
-    to.setSession(kj::heap<session_service>(client));
+    to.setSession(kj::heap<session_service>(client, calls_));
     to.setNode(node.node.c_str());
     to.setUser(client->who().user);
     to.setDevelopment(node.development);
@@ -176,12 +179,13 @@ private:
   }
 
   const served_client::handle over_;
+  const std::shared_ptr<call_stream> calls_;
 };
 
 } // namespace
 
-wire::Depot::Client make_depot(served_client::handle over) {
-  return kj::heap<depot_service>(std::move(over));
+wire::Depot::Client make_depot(served_client::handle over, std::shared_ptr<call_stream> calls) {
+  return kj::heap<depot_service>(std::move(over), std::move(calls));
 }
 
 } // namespace waybill::rpc

@@ -2,12 +2,14 @@
 // frontend, and answered when that answers.
 #pragma once
 
+#include "net/call_stream.hpp"
 #include "net/rpc/served_client.hpp"
 #include "net/waybill.capnp.h"
 
 namespace waybill::rpc {
 
 /// A connection's first capability.
-[[nodiscard]] wire::Depot::Client make_depot(served_client::handle over);
+[[nodiscard]] wire::Depot::Client make_depot(served_client::handle over,
+                                             std::shared_ptr<call_stream> calls);
 
 } // namespace waybill::rpc

@@ -21,7 +21,8 @@ STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
 MODEL = NOUNS | {"net/model/"}
 JOBS = {"storage/job_queue.hpp"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
-BOTH_ENDS = {"net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp", "net/watch_for_silence.hpp"}
+BOTH_ENDS = {"net/call_stream.hpp", "net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp",
+             "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
 TLS = {f"tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
 # What every room of actors/rules may include.
@@ -72,7 +73,8 @@ PARTS = {
     "net/model/": NOUNS,
     "net/wire_": MODEL | SCHEMA,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
-    "net/message_line.hpp": set(),
+    "net/call_stream.": SCHEMA,
+    "net/message_line.hpp": SCHEMA,
     "net/plain_words.hpp": set(),
     "net/wake_signal.hpp": set(),
     "net/watch_for_silence.hpp": set(),
@@ -90,7 +92,7 @@ LIBRARIES = {
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
     "libpqxx": (r"pqxx/|libpq-fe\.h$", r"net/ends/postgresql(_connection|_values)?\.[ch]pp$|examples/|tests/"),
     "OpenSSL": (r"openssl/", r"tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
-    "SQLite": (r"sqlite3\.h$", r"net/ends/sqlite\.[ch]pp$|examples/|tests/"),
+    "SQLite": (r"sqlite3\.h$", r"net/ends/sqlite(_statements)?\.[ch]pp$|examples/|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
     "zstd": (r"zstd.*\.h$", r"storage/.*\.cpp$|tests/"),
 }

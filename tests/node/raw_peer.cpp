@@ -138,6 +138,16 @@ std::string raw_calls::publish(std::uint32_t on, std::uint32_t partition, std::u
   });
 }
 
+std::string refused_frame(std::uint64_t number) {
+  capnp::MallocMessageBuilder message;
+  auto frame = message.initRoot<wire::StreamFrame>();
+  frame.setMarker(wire::STREAM_MARKER);
+  frame.setCall(number);
+  frame.setTarget(1);
+  frame.initPublish().setPartition(99);
+  return bytes_of(message);
+}
+
 std::string raw_calls::list_topics(std::uint32_t on) {
   return call(on, true, capnp::typeId<wire::Session>(), 3, [](capnp::AnyPointer::Builder params) {
     params.initAs<wire::Session::ListTopicsParams>();

@@ -60,6 +60,9 @@ private:
   std::uint32_t next_ = 0;
 };
 
+/// A streamed publish to the first producer of a connection, for a partition that does not exist.
+[[nodiscard]] std::string refused_frame(std::uint64_t number);
+
 /// A batch of so many messages with bodies of so many bytes, serialised.
 [[nodiscard]] std::string raw_batch(std::size_t messages, std::size_t body_bytes);
 

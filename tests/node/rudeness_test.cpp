@@ -384,9 +384,19 @@ TEST_CASE("a flood of calls whose answers nobody reads is not taken in without a
   SECTION("publishes that are refused") {
     memory_watch memory{"a flood of refused publishes"};
     raw_producer rude{house.port(), "flood", "flooding"};
+    const bool is_streamed = GENERATE(false, true);
+    if (is_streamed) { // a frame needs its producer to be open
+      rude.peer.send(rude.calls.publish(raw_producer::producer, 0, 1, 0, tiny), 1s);
+      client admin{house.node().server()};
+      REQUIRE(comes_true(20s, [&] {
+        return admin.describe_topic("flood").partitions.at(0).next_offset.value == 1;
+      }));
+    }
     std::uint64_t taken = 0;
     for (std::uint64_t i = 1; i < 400'000; ++i) {
-      const auto call = rude.calls.publish(raw_producer::producer, 99, i, i - 1, tiny);
+      const auto call = is_streamed
+                            ? refused_frame(i)
+                            : rude.calls.publish(raw_producer::producer, 99, i, i - 1, tiny);
       if (rude.peer.send(call, 1s) < call.size())
         break;
       ++taken;

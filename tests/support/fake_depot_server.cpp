@@ -324,6 +324,7 @@ public:
     auto ok = outcome.initOk();
     ok.setProducer(kj::heap<producer>(server_, params.getTopic(), params.getName(), opened));
     auto list = ok.initLast(static_cast<unsigned>(last.size()));
+    ok.initSince(list.size());
     for (unsigned i = 0; i < list.size(); ++i)
       list.set(i, last[i]);
     return kj::READY_NOW;

@@ -19,6 +19,12 @@ TEST_CASE("a receipt says where the message lies, and it lies there once", "[pro
   CHECK(depot.log("orders", 0) == std::vector<std::string>{"one", "two"});
 }
 
+TEST_CASE("a producer opens on 10,000 partitions", "[producer]") {
+  const fake_depot depot{{.topics = {{"orders", 10'000}}}};
+  client c{depot.address(), quick()};
+  CHECK(c.producer("orders").send({.body = "last", .partition = 9'999}).partition == 9'999);
+}
+
 TEST_CASE("a message may be written in place, of literals alone", "[producer]") {
   fake_depot depot{{.topics = {{"orders", 1}}}};
   client c{depot.address(), quick()};
