@@ -173,11 +173,11 @@ std::optional<std::string> warning_of_change(policy_preview& preview, const std:
                                              const amqp::policy_record* policy) {
   const auto before = preview.state();
   preview.replace(name, policy);
-  const auto queues = queues_at_risk(before, preview.state());
-  if (queues.empty())
+  const auto names = put_at_risk(before, preview.state());
+  if (names.empty())
     return std::nullopt;
-  return "can drop messages of the queue '" + amqp::escaped(*queues.begin()) + "'" +
-         (queues.size() > 1 ? " and " + counted(queues.size() - 1, "other") : "");
+  return "can drop messages of the " + *names.begin() +
+         (names.size() > 1 ? " and " + counted(names.size() - 1, "other") : "");
 }
 
 } // namespace

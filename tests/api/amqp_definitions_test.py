@@ -147,6 +147,31 @@ def a_new_alternate_exchange_is_bound_before_it_is_used(s: Served, channel: Any)
     must("no new queue waits under a limit that is to go", status == 1 and "a policy of its own" in said, said)
 
 
+def an_import_binds_nothing_that_would_drop_messages(s: Served, channel: Any) -> None:
+    """The exchange `switched` has its alternate from the policy `switch`."""
+    def binding(source: str, destination: str, kind: str = "exchange") -> dict[str, Any]:
+        return SHOP | {"source": source, "destination": destination, "destination_type": kind, "routing_key": "",
+                       "arguments": {}}
+
+    for name in "hop1", "hop3", "hop4", "late":
+        channel.exchange_declare(name)
+    channel.exchange_declare("hop2", arguments={"alternate-exchange": "hop3"})
+    status, said = apply(s, bindings=[binding("switched", "hop1"), binding("hop1", "hop2"), binding("hop3", "hop4"),
+                                      binding("hop4", "spare.old", "queue")])
+    places = [said.index(each) for each in ("spare.old", "hop3", "hop2", "switched")]
+    must("bindings are made downstream first", status == 0 and places == sorted(places), said)
+    to_old = {"alternate-exchange": "spare.old"}
+    status, said = apply(s, policies=[policy_of("switch", "^(switched|late)$", 0, to_old)], bindings=[binding("hop1", "late")])
+    must("none leads to an exchange that waits for its alternate", status == 1 and "exchange 'late'" in said, said)
+    amqp(s, "policy", "set", "letters", "^spare.new$", '{"dead-letter-exchange": "hop1"}')
+    status, said = apply(s, policies=[policy_of("letters", "^spare.new$", 0, {"dead-letter-exchange": "late"})],
+                         bindings=[binding("late", "spare.old", "queue")])
+    must("a new dead-letter exchange is bound first", status == 0 and said.index("binding") < said.index("policy"), said)
+    status, said = apply(s, policies=[policy_of("above", "^switched$", 9, {"ha-mode": "all"})])
+    must("taking an alternate away needs a confirmation", status == 1 and "--yes" in said, said)
+    s.api.refused(400, "bad_argument", "DELETE", "/v1/amqp/policies/switch", SHOP)
+
+
 def a_policy_drops_messages_only_after_a_confirmation(s: Served, channel: Any) -> None:
     """`second` keeps the limit of `all` from the queue in.b."""
     def setting(definition: dict[str, Any], pattern: str = "^in.b") -> list[str]:
@@ -225,7 +250,8 @@ def main() -> None:
                      no_step_of_an_import_drops_messages, a_policy_drops_messages_only_after_a_confirmation,
                      a_queue_takes_over_a_topic_only_without_limits,
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host,
-                     a_new_alternate_exchange_is_bound_before_it_is_used):
+                     a_new_alternate_exchange_is_bound_before_it_is_used,
+                     an_import_binds_nothing_that_would_drop_messages):
             test(s, channel)
             say(f"ok: {test.__name__}")
     described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()

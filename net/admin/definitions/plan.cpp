@@ -237,6 +237,7 @@ public:
       add_update(std::move(each));
     for (std::size_t i = 0; i < wanted_.amqp.bindings.size(); ++i)
       refuse(place_of("amqp.bindings", i), amqp_.plan_binding(wanted_.amqp.bindings[i]));
+    refuse("`amqp.bindings`: ", amqp_.order_bindings());
     refuse("`amqp.policies`: ", amqp_.order_rerouting_policies());
     for (const auto& each : wanted_.users)
       if (const auto now = state_.users.find(each.name); now != state_.users.end())

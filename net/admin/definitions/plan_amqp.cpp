@@ -4,6 +4,7 @@
 #include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/amqp/topology.hpp"
+#include "net/admin/definitions/route_graph.hpp"
 
 #include <algorithm>
 
@@ -123,7 +124,7 @@ amqp::verdict amqp_planner::order_policies_of(const std::string& vhost) {
   auto& preview = preview_of(vhost);
   const auto first = preview.state(), last = finished_.at(vhost).state();
   finished_.erase(vhost);
-  const auto at_risk = queues_at_risk(first, last);
+  const auto at_risk = put_at_risk(first, last);
   for (auto step = steps.begin(); step != steps.end();) {
     const auto& name = step->policy.name;
     const auto before = preview.state();
@@ -139,8 +140,8 @@ amqp::verdict amqp_planner::order_policies_of(const std::string& vhost) {
                                "higher priority"};
     }
     step->change.can_drop_messages =
-        std::ranges::any_of(queues_at_risk(before, after), [&](const std::string& queue) {
-          return !compares_ || at_risk.contains(queue);
+        std::ranges::any_of(put_at_risk(before, after), [&](const std::string& which) {
+          return !compares_ || at_risk.contains(which);
         });
     if (step->change.can_drop_messages && !compares_) // it is left out, so it shields no queue
       preview.replace(name, replaced.get());
@@ -162,10 +163,9 @@ amqp::verdict amqp_planner::plan_exchange(const model::exchange_definition& want
     return compares_ ? amqp::difference(now->second, record) : std::nullopt;
   if (amqp::is_reserved(wanted.name))
     return reserved_name();
-  if (const auto waiting = finished_.find(wanted.vhost); waiting != finished_.end()) {
-    preview_of(wanted.vhost).create(record);
+  preview_of(wanted.vhost).create(record);
+  if (const auto waiting = finished_.find(wanted.vhost); waiting != finished_.end())
     waiting->second.create(record);
-  }
   changes_.push_back({"create",
                       "exchange",
                       name_in(wanted.vhost, wanted.name),
@@ -241,13 +241,49 @@ amqp::verdict amqp_planner::plan_binding(const model::binding_definition& wanted
     return missing(wanted.to_exchange ? "exchange" : "queue", wanted.destination);
   auto why = amqp::check_binding(source->second, wanted.arguments, wanted.routing_key);
   if (!why && !bindings_.contains(identity_of(wanted)))
+    new_bindings_.push_back(wanted);
+  return why;
+}
+
+amqp::verdict amqp_planner::order_bindings() {
+  route_graph routes;
+  for (const auto& each : state_.amqp.bindings)
+    routes.add(each);
+  for (const auto& each : new_bindings_) {
+    routes.add(each);
+    static_cast<void>(preview_of(each.vhost)); // for its alternates
+  }
+  for (const auto& [vhost, preview] : previews_)
+    routes.add_alternates(preview.state());
+  const auto ranks = routes.behind(new_bindings_);
+  const auto reached_part = [&ranks](policy_state all) {
+    std::erase_if(all.queues, [&](const auto& q) {
+      return !ranks.contains({q->vhost, q->name, false});
+    });
+    std::erase_if(all.exchanges, [&](const auto& e) {
+      return !ranks.contains({e->vhost, e->name});
+    });
+    return all;
+  };
+  for (const auto& [vhost, finished] : finished_)
+    if (const auto exposed =
+            put_at_risk(reached_part(finished.state()), reached_part(preview_of(vhost).state()));
+        !exposed.empty())
+      return amqp::refusal{amqp::reply::precondition_failed,
+                           "the " + *exposed.begin() +
+                               " can drop messages until it has its new policy, which has to wait "
+                               "for these bindings: first give it a policy of its own"};
+  std::ranges::stable_sort(new_bindings_, {}, [&ranks](const model::binding_definition& each) {
+    return ranks.at(route_graph::destination_of(each));
+  });
+  for (const auto& each : new_bindings_)
     changes_.push_back({"create",
                         "binding",
-                        name_of(wanted),
+                        name_of(each),
                         {},
                         false,
-                        model::amqp_definitions{.bindings = {wanted}}});
-  return why;
+                        model::amqp_definitions{.bindings = {each}}});
+  return std::nullopt;
 }
 
 } // namespace waybill::admin

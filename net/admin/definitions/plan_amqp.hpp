@@ -27,6 +27,9 @@ public:
   [[nodiscard]] amqp::verdict plan_exchange(const model::exchange_definition& wanted);
   [[nodiscard]] amqp::verdict plan_queue(const model::queue_definition& wanted);
   [[nodiscard]] amqp::verdict plan_binding(const model::binding_definition& wanted);
+  /// Adds the planned bindings, downstream first. A binding takes messages away from its source's
+  /// alternate exchange, so its destination must have its own routes by then.
+  [[nodiscard]] amqp::verdict order_bindings();
 
 private:
   struct policy_step {
@@ -48,6 +51,7 @@ private:
   std::map<std::pair<std::string, std::string>, amqp::exchange_record> exchanges_;
   std::map<std::pair<std::string, std::string>, amqp::queue_record> queues_;
   std::set<std::string> vhosts_{std::string{amqp::default_vhost}}, bindings_;
+  std::vector<model::binding_definition> new_bindings_;
   // By virtual host.
   std::map<std::string, std::vector<policy_step>> policy_steps_;
   std::map<std::string, policy_preview> previews_; ///< with the policies that are ordered so far

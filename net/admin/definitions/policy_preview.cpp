@@ -2,6 +2,7 @@
 #include "net/admin/definitions/policy_preview.hpp"
 
 #include "actors/rules/amqp/arguments.hpp"
+#include "actors/rules/amqp/names.hpp"
 
 #include <algorithm>
 
@@ -53,11 +54,14 @@ bool can_drop_messages(const amqp::queue_terms& before, const amqp::queue_terms&
          tightens(&terms::stream_age) || tightens(&terms::stream_bytes);
 }
 
-std::set<std::string> queues_at_risk(const policy_state& before, const policy_state& after) {
+std::set<std::string> put_at_risk(const policy_state& before, const policy_state& after) {
   std::set<std::string> names;
   for (std::size_t i = 0; i < before.queues.size(); ++i)
     if (can_drop_messages(before.queues[i]->terms, after.queues[i]->terms))
-      names.insert(before.queues[i]->name);
+      names.insert("queue '" + amqp::escaped(before.queues[i]->name) + "'");
+  for (std::size_t i = 0; i < before.exchanges.size(); ++i)
+    if (before.exchanges[i]->alternate && !after.exchanges[i]->alternate)
+      names.insert("exchange '" + amqp::escaped(before.exchanges[i]->name) + "'");
   return names;
 }
 

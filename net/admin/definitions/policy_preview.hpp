@@ -22,9 +22,9 @@ struct policy_state {
   std::vector<amqp::exchange_ptr> exchanges{};
 };
 
-/// The names of the queues that can lose messages by the change.
-[[nodiscard]] std::set<std::string> queues_at_risk(const policy_state& before,
-                                                   const policy_state& after);
+/// What can lose messages by the change, as `queue 'a'` or `exchange 'b'`.
+[[nodiscard]] std::set<std::string> put_at_risk(const policy_state& before,
+                                                const policy_state& after);
 /// A queue or an exchange that can lose messages in `between` that it loses in neither of the
 /// others, as it is named in errors.
 [[nodiscard]] std::optional<std::string>
