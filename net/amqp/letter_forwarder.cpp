@@ -198,7 +198,7 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
       if (exchange)
         send(*queue, each, work);
       else if (is_owed(each, *queue))
-        work->stays(each.offset, "the queue no longer has a dead-letter exchange");
+        work->stays(each.offset, "the queue has no dead-letter exchange");
       else if ((each.why == failed_because::overflow && drops_head) ||
                (each.why == failed_because::expired && removes_expired))
         work->gone.push_back(each.offset);

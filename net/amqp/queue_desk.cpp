@@ -32,10 +32,17 @@ std::optional<failure> too_new_for(const node_context& node, const queue_terms& 
 /// Only `policy_call` makes such a policy without being asked.
 bool was_queue(const group_policy& of) { return of.factor == 1.0 && of.jitter == 0.0; }
 
-bool discards_backlog(const queue_record& queue) {
+bool discards_backlog(const queue_record& queue, const group_view& of) {
+  if (was_queue(of.policy) && of.ready + of.leased + of.delayed + of.undecided + of.dead_held == 0)
+    return false;
   const auto& terms = queue.terms;
+  const bool has_limits_already =
+      was_queue(of.policy) && of.policy.overflow == terms.overflow &&
+      of.policy.max_length == terms.max_length.value_or(no_length_limit) &&
+      of.policy.max_bytes == terms.max_bytes.value_or(no_length_limit);
   return queue.owner || queue.auto_delete || terms.expires ||
-         ((terms.max_length || terms.max_bytes) && terms.overflow == overflow_mode::dead_letter);
+         ((terms.max_length || terms.max_bytes) && terms.overflow == overflow_mode::dead_letter &&
+          !has_limits_already);
 }
 
 } // namespace
@@ -201,8 +208,8 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
 
 /// A queue's topic outlives its record if the coordinator forgets. Such a topic is taken over with
 /// its messages. Any other one is not: deleting the queue would take the messages of its groups.
-/// A person's topic with just the group `queue` is taken over, but by no queue whose arguments or
-/// policy would discard its messages.
+/// A person's topic with just the group `queue` is taken over too. Neither goes to a queue whose
+/// arguments or policy would discard its messages.
 /// @errors `unknown_topic`, `topic_exists`
 task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   const auto& topic = wish.topic;
@@ -217,8 +224,7 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   wish.policy = records_.view().policy_for(wish);
   (void)read_terms(wish); // arguments and policy were each checked
   if (!wish.terms.is_stream && found.partitions.size() == 1 && first.groups.size() == 1 &&
-      first.groups.front().group == queue_group &&
-      (was_queue(first.groups.front().policy) || !discards_backlog(wish)))
+      first.groups.front().group == queue_group && !discards_backlog(wish, first.groups.front()))
     co_return found.id;
   co_return failure{ec::topic_exists,
                     "the topic " + topic + " exists and is not a queue: consume '" + topic +

@@ -46,7 +46,7 @@ def owed_letters_outlast_an_outranked_policy(node: AmqpNode, channel: Channel) -
     set_policy(node, "owed", {"delivery-limit": 100}, priority=1)
     publish(channel, "owed", "5678")
     until("only what came after the change is dropped", lambda: len(node.letters("owed")) == 4)
-    until("the alarm says why", lambda: "no longer has a dead-letter exchange" in node.waybill.try_call("alarms")[1])
+    until("the alarm says why", lambda: "has no dead-letter exchange" in node.waybill.try_call("alarms")[1])
     channel.queue_declare("found")
     set_policy(node, "owed", {"dead-letter-exchange": "", "dead-letter-routing-key": "found"}, priority=2)
     until("the next exchange gets them", lambda: ready_in(channel, "found") == 4)
@@ -117,6 +117,10 @@ def no_queue_takes_over_a_topic_to_discard_it(node: AmqpNode, channel: Channel) 
     publish(channel, "mine", "123")
     with refused(channel.connection, 406, "is not a queue") as other:
         other.queue_declare("mine", arguments={"x-max-length": 1})
+    node.waybill.call("group", "set", "mine", "queue", "--factor", "1", "--jitter", "0")  # as a queue's group has
+    for options in {"exclusive": True}, {"auto_delete": True}:
+        with refused(channel.connection, 406, "is not a queue") as other:
+            other.queue_declare("mine", **options)
     for definition in {"expires": 1000}, {"max-length": 1}, {"max-length-bytes": 1}:
         set_policy(node, "mine", definition)
         with refused(channel.connection, 406, "is not a queue") as other:
@@ -134,9 +138,22 @@ def letters_outlast_a_lost_record(node: AmqpNode, channel: Channel) -> None:
     until("it expires", lambda: len(node.letters("forgotten")) == 1)
     channel.queue_declare("forgotten")
     until("the alarm names the queue", lambda: any(
-        "forgotten" in line and "no longer has a dead-letter exchange" in line
+        "forgotten" in line and "has no dead-letter exchange" in line
         for line in node.waybill.try_call("alarms", "--json")[1].splitlines()))
     must("the dead letter stays", len(node.letters("forgotten")) == 1)
+
+
+def a_stream_has_the_retention_of_its_arguments_and_policy(node: AmqpNode, channel: Channel) -> None:
+    def retention(topic: str) -> Any:
+        return node.waybill.objects("topic", "describe", topic)[0]["retention"]
+
+    channel.queue_declare("aged", durable=True,
+                          arguments={"x-queue-type": "stream", "x-max-age": "7D", "x-max-length-bytes": 10**9})
+    node.waybill.call("topic", "create", "alike", "--keep", "7d", "--retain-age", "7d", "--retain-bytes", str(10**9))
+    must("its arguments count", retention("aged") == retention("alike"), retention("aged"))
+    set_policy(node, "aged", {"max-age": "2h"})
+    node.waybill.call("topic", "set", "alike", "--keep", "2h", "--retain-age", "2h", "--yes")
+    until("and so does the shorter age of a policy", lambda: retention("aged") == retention("alike"))
 
 
 def main() -> None:
@@ -150,6 +167,7 @@ def main() -> None:
             expires_counts_from_the_policy,
             no_queue_takes_over_a_topic_to_discard_it,
             letters_outlast_a_lost_record,
+            a_stream_has_the_retention_of_its_arguments_and_policy,
         ):
             scene(node, confirming(connect(node.address)))
             say(scene.__name__.replace("_", " "))

@@ -123,6 +123,12 @@ def a_key_hashes_to_one_queue(address: str, shop: Any) -> None:
     for key in map(str, range(20)):
         channel.basic_publish("by-header", key, key, pika.BasicProperties(headers={"user": "ann"}))
     must("the header decides", sorted(len(bodies_of(channel, queue)) for queue in ("h1", "h2", "h3")) == [0, 0, 20])
+    channel.exchange_declare("by-property", "x-consistent-hash", arguments={"hash-property": "message_id"})
+    for queue in "h1", "h2":
+        channel.queue_bind(queue, "by-property", "1")
+    for key in map(str, range(20)):
+        channel.basic_publish("by-property", key, key, pika.BasicProperties(message_id="same"))
+    must("or the property", sorted(len(bodies_of(channel, queue)) for queue in ("h1", "h2")) == [0, 20])
     with refused(shop, 406, "must be an integer") as other:
         other.queue_bind("h1", "hashed", "heavy")
 
