@@ -145,6 +145,10 @@ def main() -> None:
             if options.previous:
                 CommandLine(options.previous, port).call("audit")
             say("every message is accounted for")
+            cli.call("topic", "create", "news")
+            cli.call("consume", "news", "--group", "cache", "--broadcast", "--instance", "b", "--idle-exit", "100ms")
+            cli.call("publish", "news", lines=["waiting"])
+            instance = cli.objects("group", "describe", "news", "cache.b")[0]["policy"]
             back_up(cli, work / "archive", receipts)
             readers_wait_for_the_decision(cli, receipts["open"], work / "orders.jsonl")
             say("export and copy wait for the decision")
@@ -159,6 +163,9 @@ def main() -> None:
             node.start()
             every_message_is_accounted_for(cli, receipts)
             restored_node_decides_again(cli, receipts, later, old)
+            must("a broadcast group keeps its expiry, and its message",
+                 cli.objects("group", "describe", "news", "cache.b")[0]["policy"] == instance
+                 and drain(cli, "news", "cache.b") == ["waiting"])
             say("also after a restore")
             node.stop()
             status, totals, faults = programs.read_directory(old)
