@@ -30,9 +30,11 @@ bool has_payload(const entry& e) {
 result<std::uint64_t> store_impl::disk_free() const {
   if (options_.disk_free)
     return options_.disk_free();
+  std::error_code wrong;
+  if (const auto space = std::filesystem::space(options_.directory, wrong); !wrong)
+    return static_cast<std::uint64_t>(space.available);
   // A test's Env may keep its files elsewhere; then the nearest directory that exists answers.
   for (auto where = std::filesystem::absolute(options_.directory);; where = where.parent_path()) {
-    std::error_code wrong;
     const auto space = std::filesystem::space(where, wrong);
     if (!wrong)
       return static_cast<std::uint64_t>(space.available);

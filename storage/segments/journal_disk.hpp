@@ -38,8 +38,9 @@ enum class file_fill : std::uint8_t {
   allocated,  ///< only reserved; where the file system cannot do that, the file is empty
 };
 
-/// Called between pieces of zeros, with the share of the file that is written. It may sleep.
-using fill_pacer = std::function<void(double written)>;
+/// Called before each piece of zeros, with the share of the file that is written. It may sleep.
+/// @returns whether the file is urgent, which makes the next piece larger
+using fill_pacer = std::function<bool(double written)>;
 
 enum class file_use : std::uint8_t {
   read,

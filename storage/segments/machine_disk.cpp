@@ -27,7 +27,7 @@ using leveldb::Status;
 /// The disk begins with so many bytes of a frame while the next ones are copied.
 constexpr std::size_t call_bytes_max = 256u << 10;
 /// Zeros reach the disk in such pieces, so that a commit waits behind one at the most.
-constexpr std::size_t zeros_piece_bytes = 32u << 10;
+constexpr std::size_t zeros_piece_bytes = 32u << 10, urgent_zeros_bytes = 256u << 10;
 
 Status last_error(const std::string& path) {
   const int error = errno;
@@ -103,15 +103,15 @@ public:
   }
 
   Status write_zeros(std::uint64_t bytes, const fill_pacer& pace) {
-    const std::string zeros(zeros_piece_bytes, '\0');
-    for (std::uint64_t at = 0; at < bytes; at += zeros.size()) {
-      if (pace && at > 0)
-        pace(static_cast<double>(at) / static_cast<double>(bytes));
-      const std::array piece{std::string_view{zeros}.substr(0, bytes - at)};
+    const std::string zeros(urgent_zeros_bytes, '\0');
+    for (std::uint64_t at = 0, count = 0; at < bytes; at += count) {
+      const bool is_urgent = !pace || pace(static_cast<double>(at) / static_cast<double>(bytes));
+      count = std::min<std::uint64_t>(is_urgent ? zeros.size() : zeros_piece_bytes, bytes - at);
+      const std::array piece{std::string_view{zeros}.substr(0, count)};
       if (auto written = write(at, piece); !written.ok())
         return written;
       // A write error is reported once, so this call may take it from the sync.
-      if (::sync_file_range(descriptor_, as_offset(at), as_offset(zeros.size()),
+      if (::sync_file_range(descriptor_, as_offset(at), as_offset(count),
                             SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER) != 0 &&
           errno != ENOSYS)
         return last_error(path_);

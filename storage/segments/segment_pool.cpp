@@ -47,7 +47,7 @@ std::string segment_pool::unused_path() {
 }
 
 void segment_pool::prepare(const blank_order& order, double due) {
-  due_ = due;
+  due_ = prepared_.valid() ? std::max(due, due_.load()) : due;
   if (!prepared_.valid())
     prepared_ = worker_.ask([this, order] { return make(order); });
 }
@@ -89,9 +89,11 @@ result<blank_segment> segment_pool::make(const blank_order& order) {
   // A blank takes a small share of the room, so that no alarm comes much earlier for it.
   const auto share = options_.room() / 8 / journal_block_bytes * journal_block_bytes;
   blank_segment made{unused_path(), std::max(std::min(order.bytes, share), order.bytes_min), false};
+  constexpr double urgent_lag = 0.2;
   const auto pace = [this](double written) {
     if (written > due_)
       std::this_thread::sleep_for(std::chrono::milliseconds{1});
+    return due_ >= std::min(written + urgent_lag, 1.0);
   };
   const auto create = [&] {
     return writes_in_place_ ? levels_.create_file(made.path, made.bytes, order.how, pace)
@@ -135,6 +137,7 @@ void segment_pool::keep_spares() {
 
 /// A blank that was made while there was more room goes too.
 bool segment_pool::give_up_spares() {
+  due_ = 1; // removals wait for the same thread
   std::optional<blank_segment> oversized;
   if (prepared_.valid() &&
       prepared_.wait_for(std::chrono::seconds{0}) == std::future_status::ready) {

@@ -72,9 +72,12 @@ TEST_CASE("zeros are written in pieces, at their caller's pace", "[segments][dis
   std::vector<double> shares;
   REQUIRE(machine_disk()
               .create((folder.path() / "file").string(), 128u << 10, file_fill::with_zeros,
-                      [&](double written) { shares.push_back(written); })
+                      [&](double written) {
+                        shares.push_back(written);
+                        return written >= 0.5;
+                      })
               .ok());
-  CHECK(shares == std::vector{0.25, 0.5, 0.75});
+  CHECK(shares == std::vector{0.0, 0.25, 0.5});
 }
 
 TEST_CASE("a stopped node's backup by hard links opens after the node has gone on",
