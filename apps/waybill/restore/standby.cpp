@@ -73,8 +73,10 @@ standby_round standby::follow(standby_source& source, catalog_read catalog) {
     served.insert(each.id);
   if (served.size() != own_.topics.size() - own_.deleted.size() ||
       catalog == catalog_read::always ||
-      !std::ranges::all_of(served, [this](topic_id id) { return is_live(id); }))
+      !std::ranges::all_of(served, [this](topic_id id) { return is_live(id); })) {
     follow_catalog(source, *listed);
+    is_catalog_fresh_ = round_.stale_catalog.empty();
+  }
   for (const auto& [id, each] : own_.topics)
     if (is_live(id) && !served.contains(id))
       round_.problems.push_back("the source does not serve topic " + each.name);
@@ -84,8 +86,7 @@ standby_round standby::follow(standby_source& source, catalog_read catalog) {
     round_.problems.push_back(written.error().detail);
   else
     require(written);
-  if (into_.marked() == target::marker::first_pass && round_.problems.empty() &&
-      round_.stale_catalog.empty() && taken_)
+  if (into_.marked() == target::marker::first_pass && round_.problems.empty() && is_catalog_fresh_)
     into_.mark(target::marker::none);
   return round_;
 }

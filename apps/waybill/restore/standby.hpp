@@ -60,6 +60,7 @@ private:
   handlers on_;
   definitions own_;
   std::optional<catalog_records> taken_; ///< that `own_` was last made from
+  bool is_catalog_fresh_ = false;        ///< its latest read has succeeded
   std::map<partition_id, refetch> refetches_;
   standby_round round_;
   std::vector<entry> unwritten_;
