@@ -370,11 +370,11 @@ sqlite::handle sqlite::handle_of(session& db) { return dynamic_cast<sqlite_sessi
 
 std::int64_t put(sqlite3* db, const std::string& topic, const outgoing_message& m,
                  const log_sink& log) {
+  // Threads may share the connection, and with it the statements.
+  sqlite3_mutex_enter(sqlite3_db_mutex(db));
+  const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> lock{sqlite3_db_mutex(db),
+                                                                      sqlite3_mutex_leave};
   const auto run = [db](const std::string& text, const std::vector<sql_value>& values) {
-    // Threads may share the connection, and with it the statement.
-    sqlite3_mutex_enter(sqlite3_db_mutex(db));
-    const std::unique_ptr<sqlite3_mutex, void (*)(sqlite3_mutex*)> lock{sqlite3_db_mutex(db),
-                                                                        sqlite3_mutex_leave};
     try {
       auto* const cached = ends::cached_statement(db, text);
       return rows_of(cached ? cached : prepared(db, text).get(), values);

@@ -83,6 +83,10 @@ statement_table* add_table(sqlite3* db) {
 } // namespace
 
 sqlite3_stmt* cached_statement(sqlite3* db, const std::string& text) {
+  // If the program has dropped the module, preparing anything disconnects the table. That must not
+  // happen while one of its statements runs.
+  sqlite3_stmt* made = nullptr;
+  sqlite3_prepare_v2(db, "", -1, &made, nullptr);
   auto* table = table_of(db);
   if (!table)
     table = add_table(db);
@@ -91,14 +95,9 @@ sqlite3_stmt* cached_statement(sqlite3* db, const std::string& text) {
   if (const auto found = table->by_text.find(text);
       found != table->by_text.end() && still_exists(db, text, found->second))
     return sqlite3_stmt_busy(found->second) ? nullptr : found->second;
-  sqlite3_stmt* made = nullptr;
   sqlite3_prepare_v3(db, (std::string{statement_mark} + text).c_str(), -1,
                      SQLITE_PREPARE_PERSISTENT, &made, nullptr);
-  // Preparing disconnects the table if the program has dropped its module.
-  if (table_of(db) == table)
-    return table->by_text[text] = made;
-  sqlite3_finalize(made);
-  return nullptr;
+  return table->by_text[text] = made;
 }
 
 } // namespace waybill::ends
