@@ -54,7 +54,8 @@ void call_stream::responder::answer(frame_writer write) {
     reader->fulfill();
   over->send(usual_answer_words, [&](wire::StreamFrame::Builder frame) {
     frame.setCall(call_);
-    write(frame);
+    if (kj::runCatchingExceptions([&] { write(frame); }) != nullptr)
+      frame.setFailed();
   });
 }
 
