@@ -18,7 +18,9 @@ SSL_TICKET_RETURN judge_ticket(SSL* connection, SSL_SESSION* /*state*/,
                                SSL_TICKET_STATUS status, void* /*unused*/) {
   if (SSL_version(connection) < TLS1_3_VERSION)
     return SSL_TICKET_RETURN_IGNORE;
-  return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_IGNORE_RENEW;
+  // A valid ticket is not renewed, so that it expires.
+  const bool is_valid = status == SSL_TICKET_SUCCESS || status == SSL_TICKET_SUCCESS_RENEW;
+  return is_valid ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_IGNORE_RENEW;
 }
 
 } // namespace

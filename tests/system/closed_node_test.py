@@ -112,7 +112,8 @@ def old_tls_is_refused(w: World) -> None:
         context.minimum_version = context.maximum_version = version
         context.set_ciphers(ciphers)
         try:
-            context.wrap_socket(socket.create_connection(NODE), server_hostname=NODE[0]).close()
+            with context.wrap_socket(socket.create_connection(NODE), server_hostname=NODE[0]) as secured:
+                must("TLS 1.2 gets no session ticket", secured.session and not secured.session.has_ticket)
             must(f"{version.name} with {ciphers} is refused", is_taken)
         except ssl.SSLError as error:
             must(f"{version.name} with {ciphers} is taken", not is_taken, error)
