@@ -17,6 +17,7 @@ constexpr std::size_t unanswered_deliveries_max = 8;   ///< as the schema says
 constexpr std::uint64_t delivery_bytes_max = 1u << 20; ///< of one call, beyond its first chunk
 constexpr std::uint64_t lease_ms_beyond_any = 1ull << 40;
 
+using call_kind = wire::StreamFrame::Which;
 using responder_ptr = std::shared_ptr<call_stream::responder>;
 
 template <class Answer>
@@ -57,14 +58,6 @@ void count_confirm(edge_counters& edges, std::optional<std::uint32_t> sent,
                                         .stored = outcome->messages});
 }
 
-/// Copied: the reader dies with the call, the batch may wait in a mailbox.
-template <class Params>
-frontend::numbered_batch batch_in(Params params) {
-  const auto chars = params.getBatch().asChars();
-  return {params.getPartition(), batch_number{params.getNumber()},
-          batch_number{params.getPrevious()}, batch_with_room({chars.begin(), chars.size()})};
-}
-
 class producer_service final : public wire::Producer::Server {
 public:
   producer_service(edge_counters& edges, std::shared_ptr<call_stream> calls)
@@ -94,11 +87,11 @@ public:
   template <class Context>
   kj::Promise<void> send(Context context) {
     pending_reply reply;
-    auto batch = batch_in(context.getParams());
-    batch.is_prepared = std::is_same_v<Context, PrepareContext>;
-    pass_on(std::move(batch), reply.with([context](const client_answer& answer) mutable {
-      write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), answer);
-    }));
+    pass_on(context.getParams(),
+            std::is_same_v<Context, PrepareContext> ? call_kind::PREPARE : call_kind::PUBLISH,
+            reply.with([context](const client_answer& answer) mutable {
+              write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), answer);
+            }));
     context.releaseParams();
     return reply.promise();
   }
@@ -112,16 +105,22 @@ public:
 private:
   void take_frame(wire::StreamFrame::Reader frame, responder_ptr to) {
     KJ_REQUIRE(frame.isPublish() || frame.isPrepare(), "a producer does not take this StreamFrame");
-    auto batch = batch_in(frame.isPublish() ? frame.getPublish() : frame.getPrepare());
-    batch.is_prepared = frame.isPrepare();
-    pass_on(std::move(batch), [to = std::move(to)](const client_answer& answer) {
-      to->answer([&](wire::StreamFrame::Builder made) { write(made.initConfirm(), answer); });
-    });
+    pass_on(frame.isPublish() ? frame.getPublish() : frame.getPrepare(), frame.which(),
+            [to = std::move(to)](const client_answer& answer) {
+              to->answer(
+                  [&](wire::StreamFrame::Builder made) { write(made.initConfirm(), answer); });
+            });
   }
 
-  template <class Then>
-  void pass_on(frontend::numbered_batch batch, Then then) {
-    const auto sent = messages_in_batch(batch.bytes.view());
+  template <class Params, class Then>
+  void pass_on(Params params, call_kind kind, Then then) {
+    const auto chars = params.getBatch().asChars();
+    const std::string_view bytes{chars.begin(), chars.size()};
+    const auto sent = messages_in_batch(bytes);
+    // Copied: the reader dies with the call, the batch may wait in a mailbox.
+    frontend::numbered_batch batch{params.getPartition(), batch_number{params.getNumber()},
+                                   batch_number{params.getPrevious()}, batch_with_room(bytes),
+                                   kind == call_kind::PREPARE};
     producer_->publish(std::move(batch), [this, sent, then = std::move(then)](
                                              result<publish_outcome>&& outcome) mutable {
       count_confirm(edges_, sent, outcome);

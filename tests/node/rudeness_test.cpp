@@ -469,7 +469,12 @@ TEST_CASE("what is too large or malformed is refused by name, and the producer g
   CHECK(code(raw_batch(0, 0)) == wire::ErrorCode::MALFORMED_BATCH);
   CHECK(code("") == wire::ErrorCode::MALFORMED_BATCH);
   CHECK(code(std::string(4'000, '\x5a')) == wire::ErrorCode::MALFORMED_BATCH);
-  CHECK(code(raw_batch(3, 100)) == wire::ErrorCode::NONE);
+  auto unnamed = producer.prepareRequest(); // its messages name no transactions
+  const auto plain = raw_batch(3, 100);
+  unnamed.setNumber(1);
+  unnamed.setBatch(kj::arrayPtr(plain.data(), plain.size()).asBytes());
+  CHECK(unnamed.send().wait(scope).getOutcome().isError());
+  CHECK(code(plain) == wire::ErrorCode::NONE);
   house.finish();
 }
 
