@@ -155,11 +155,17 @@ class Cluster:
         """Clients find it in their environment."""
         for name in ("WAYBILL_CA", "WAYBILL_SECRET_FILE"):  # of the run before
             os.environ.pop(name, None)
-        with open(self.work / "token", "wb") as token:
-            subprocess.run([self.programs.waybill, "--server", f"unix:{self.work / f'{self.nodes[0]}.sock'}",
-                            "--timeout", str(START_PATIENCE), "user", "add", USER, "--manage", "*", "--manage",
-                            "waybill.*", "--publish", "*", "--consume", "*/*", "--backup", "--token"],
-                           stdout=token, stderr=subprocess.DEVNULL, check=True)
+        deadline = time.monotonic() + START_PATIENCE
+        while True:  # a new cluster has its version, and so the grant `backup`, once two nodes have met
+            added = subprocess.run([self.programs.waybill, "--server", f"unix:{self.work / f'{self.nodes[0]}.sock'}",
+                                    "--timeout", str(START_PATIENCE), "user", "add", USER, "--manage", "*", "--manage",
+                                    "waybill.*", "--publish", "*", "--consume", "*/*", "--backup", "--token"],
+                                   capture_output=True)
+            if b"needs cluster version" not in added.stderr or time.monotonic() > deadline:
+                break
+            time.sleep(0.2)
+        added.check_returncode()
+        (self.work / "token").write_bytes(added.stdout)
         os.environ.update(WAYBILL_CA=str(self.work / "certs" / "ca.crt"), WAYBILL_SECRET_FILE=str(self.work / "token"))
 
     def data(self, name: str) -> pathlib.Path:

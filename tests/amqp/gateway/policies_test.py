@@ -152,7 +152,7 @@ def a_stream_has_the_retention_of_its_arguments_and_policy(node: AmqpNode, chann
     node.waybill.call("topic", "create", "alike", "--keep", "7d", "--retain-age", "7d", "--retain-bytes", str(10**9))
     must("its arguments count", retention("aged") == retention("alike"), retention("aged"))
     set_policy(node, "aged", {"max-age": "2h"})
-    node.waybill.call("topic", "set", "alike", "--keep", "2h", "--retain-age", "2h", "--yes")
+    node.waybill.call("topic", "set", "alike", "--keep", "2h", "--retain-age", "2h")
     until("and so does the shorter age of a policy", lambda: retention("aged") == retention("alike"))
 
 
