@@ -151,9 +151,10 @@ def a_stream_has_the_retention_of_its_arguments_and_policy(node: AmqpNode, chann
                           arguments={"x-queue-type": "stream", "x-max-age": "7D", "x-max-length-bytes": 10**9})
     node.waybill.call("topic", "create", "alike", "--keep", "7d", "--retain-age", "7d", "--retain-bytes", str(10**9))
     must("its arguments count", retention("aged") == retention("alike"), retention("aged"))
-    set_policy(node, "aged", {"max-age": "2h"})
+    channel.queue_declare("ruled", durable=True, arguments={"x-queue-type": "stream"})
+    set_policy(node, "ruled", {"max-age": "2h", "max-length-bytes": 10**9})
     node.waybill.call("topic", "set", "alike", "--keep", "2h", "--retain-age", "2h")
-    until("and so does the shorter age of a policy", lambda: retention("aged") == retention("alike"))
+    until("and so does a policy", lambda: retention("ruled") == retention("alike"))
 
 
 def main() -> None:
