@@ -21,8 +21,10 @@ constexpr std::uint64_t largest_segment_bytes = 64u << 20;
 constexpr std::uint64_t segment_growth = 4;
 /// Below this a frame's sync costs more than its bytes, so zeros written ahead pay.
 constexpr std::uint64_t small_frame_bytes = 32u << 10;
-/// The next segment is prepared while this part of the present one fills.
-constexpr double prepare_from_share = 0.125, prepare_by_share = 0.75;
+/// The next segment is prepared while this part of the present one fills. A large one begins early,
+/// to spread its successor's zeros.
+constexpr double prepare_early_share = 0.125, prepare_from_share = 0.5, prepare_by_share = 0.875;
+constexpr std::uint64_t prepare_early_bytes = 4u << 20;
 
 std::uint64_t draw_salt() {
   std::random_device source;
@@ -179,7 +181,9 @@ failure segment_writer::take_back(const leveldb::Status& status) {
 
 void segment_writer::prepare_next() {
   const auto share = static_cast<double>(used()) / static_cast<double>(present_.bytes);
-  if (share < prepare_from_share)
+  const auto from =
+      present_.bytes >= prepare_early_bytes ? prepare_early_share : prepare_from_share;
+  if (share < from)
     return;
   // Zeros cost a second write of each byte, which bulk traffic cannot afford.
   const bool is_small = used() / present_.frames < small_frame_bytes;
@@ -187,7 +191,7 @@ void segment_writer::prepare_next() {
                              : segment_bytes_max_;
   pool_.prepare({padded_to_block(std::min(segment_growth * present_.bytes, most)),
                  2 * journal_block_bytes, is_small ? file_fill::with_zeros : file_fill::allocated},
-                (share - prepare_from_share) / (prepare_by_share - prepare_from_share));
+                (share - from) / (prepare_by_share - from));
 }
 
 } // namespace waybill
