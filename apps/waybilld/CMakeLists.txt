@@ -5,11 +5,6 @@ waybill_units(waybill_service)
 
 add_executable(waybilld main.cpp daemon_log.cpp)
 target_link_libraries(waybilld PRIVATE waybill_node waybill_admin waybill_service spdlog::spdlog)
-# Actors free on one thread what they allocate on another, which glibc's allocator does slowly.
-find_library(WAYBILL_JEMALLOC jemalloc)
-if(WAYBILL_JEMALLOC AND NOT WAYBILL_SANITIZE AND NOT WAYBILL_SANITIZE_THREADS)
-  target_link_libraries(waybilld PRIVATE ${WAYBILL_JEMALLOC})
-endif()
 waybill_cold(waybilld std)
 waybill_link_hot_first(waybilld waybill_nouns waybill_rules waybill_storage waybill_figures waybill_actors
                        waybill_node_config waybill_limits waybill_frontend waybill_rpc waybill_loop waybill_tls waybill_amqp_rules waybill_amqp
