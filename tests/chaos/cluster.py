@@ -165,6 +165,7 @@ class Cluster:
                 break
             time.sleep(0.2)
         added.check_returncode()
+        (self.work / "token").touch(0o600)
         (self.work / "token").write_bytes(added.stdout)
         os.environ.update(WAYBILL_CA=str(self.work / "certs" / "ca.crt"), WAYBILL_SECRET_FILE=str(self.work / "token"))
 
