@@ -49,8 +49,11 @@ int connect_table(sqlite3* db, void* /*unused*/, int /*count*/, const char* cons
                   sqlite3_vtab** made, char** /*error*/) noexcept {
   if (const int status = sqlite3_declare_vtab(db, "CREATE TABLE x(unused)"); status != SQLITE_OK)
     return status;
+  auto* const table = new (std::nothrow) statement_table{{}, db, {}};
+  if (!table)
+    return SQLITE_NOMEM;
   const std::lock_guard lock{connected().mutex};
-  *made = connected().by_connection[db] = new statement_table{{}, db, {}};
+  *made = connected().by_connection[db] = table;
   return SQLITE_OK;
 }
 
