@@ -3,6 +3,9 @@
 
 #include <catch2/catch.hpp>
 
+#include <optional>
+#include <vector>
+
 namespace {
 
 using waybill::call_stream;
