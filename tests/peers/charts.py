@@ -52,7 +52,7 @@ def latency(rows: Rows) -> Any:
         axes.set_yscale("log")
         axes.yaxis.set_major_formatter("{x:g}")
         axes.grid(axis="y", which="both", alpha=0.2)
-    found[0][0].legend(frameon=False, fontsize="small")
+    found[-1][0].legend(loc="upper left", bbox_to_anchor=(1, 1), frameon=False, fontsize="small")
     return figure
 
 
