@@ -77,7 +77,10 @@ TEST_CASE("history stays while there is room", "[store][room]") {
   s.data.tidy_all();
   CHECK(must(s.data->dropped(s.one.partition())).ranges.empty());
   s.capacity = 36 * small_disk_scene::mib;
-  s.data.tidy_all();
+  test::journal_scene::await([&] { // spare segments go first, on another thread
+    s.data.tidy_all();
+    return !must(s.data->dropped(s.one.partition())).ranges.empty();
+  });
   CHECK(must(s.data->dropped(s.one.partition())).messages == 30);
 }
 
