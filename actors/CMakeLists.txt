@@ -39,6 +39,8 @@ add_library(waybill_rules STATIC
   rules/serving/group_expiry.cpp rules/serving/group_filters.cpp rules/serving/transaction_handler.cpp
   rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp
   rules/delivery/reason_shape.cpp
+  rules/delivery/offset_reading.cpp rules/delivery/sequence_table.cpp
+  rules/serving/fetch_handler.cpp rules/serving/offset_handler.cpp
   rules/replication/upgrade.cpp
   rules/delivery/dispatch_suspects.cpp
   rules/replication/offline_reason.cpp)
@@ -52,6 +54,8 @@ add_library(waybill_amqp_rules STATIC
   rules/amqp/names.cpp rules/amqp/policies.cpp rules/amqp/streams.cpp rules/amqp/properties.cpp rules/amqp/records.cpp
   rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns)
+
+add_subdirectory(rules/kafka)
 
 # Log shipping and the archive's format, for the node and the command line: no CAF, no I/O.
 add_library(waybill_shipping STATIC
@@ -109,9 +113,10 @@ add_library(waybill_actors STATIC
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/version_keeper.cpp node/backup_service.cpp session/backup_calls.cpp
   partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp session/edge_survey.cpp
-  session/user_id_check.cpp)
+  session/user_id_check.cpp session/producer_checks.cpp session/fetch_calls.cpp
+  node/record_reader.cpp partition/leading/fetch_host.cpp)
 target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping CAF::core
-                      PRIVATE waybill_amqp_rules waybill_tls zookeeper::zookeeper_mt)
+                      PRIVATE waybill_amqp_rules waybill_kafka_records waybill_tls zookeeper::zookeeper_mt)
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC
@@ -121,7 +126,7 @@ target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls O
 waybill_units(waybill_rules
   COLD reports "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|[a-z]+_view)[.]"
   COLD control "/(adoption|can_stop|claimant|election|lost_record|offline_reason|partition_record)[.]"
-  COLD control "/(close_desk|courier|group_desk|letter_desk|record_recovery|spread|succession|upgrade)[.]"
+  COLD control "/(close_desk|courier|group_desk|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
   COLD reports "/access/(logins|users)"
   HOT filter "/filter/"
   HOT delivery "/delivery/"
@@ -136,7 +141,7 @@ waybill_units(waybill_actors PRECOMPILED caf
   HOT leader "^partition/partition_leader"
   HOT leading "^(context|extension_board|limit_gauge|partition/delivery_pump)"
   HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines)|transaction_alarms)[.]"
-  HOT sessions "^session/((consumer|producer)_session|transaction_calls)"
+  HOT sessions "^session/((consumer|producer)_session|producer_checks|transaction_calls)"
   HOT storage "^node/storage_|^partition/replica_follower"
   HOT links "^crossing|^links/(far_actors|link)|^node/(node_link|peer_relay)"
   COLD coordination "^coordination/"

@@ -1,10 +1,12 @@
 // Clocks and alarms for actors, and the conversion between failures and CAF's errors.
 #include "actors/context.hpp"
 
+#include "actors/backlog_board.hpp"
 #include "actors/peer_board.hpp"
 
 namespace waybill {
 
+std::shared_ptr<backlog_board> make_backlog_board() { return std::make_shared<backlog_board>(); }
 std::shared_ptr<peer_board> make_peer_board() { return std::make_shared<peer_board>(); }
 
 node_record with_versions(node_record record, const node_context& node) {

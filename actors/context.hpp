@@ -43,6 +43,8 @@ struct node_label {
 
 class peer_board;
 [[nodiscard]] std::shared_ptr<peer_board> make_peer_board();
+class backlog_board;
+[[nodiscard]] std::shared_ptr<backlog_board> make_backlog_board();
 
 struct node_context {
   node_context(limits l, std::string name, process_id p, std::shared_ptr<store> s)
@@ -70,6 +72,7 @@ struct node_context {
   extension_board extensions;    ///< filled before the actors start
   partition_bell bell;
   const std::shared_ptr<peer_board> peers = make_peer_board();
+  const std::shared_ptr<backlog_board> backlogs = make_backlog_board();
   /// The figures that the parts of the node report. May be replaced only before the actors start.
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
   /// Bytes of entries that wait for the disk: counted by the leader that hands them to the storage
@@ -97,6 +100,7 @@ inline constexpr auto storage_writer = caf::atom("writer");
 inline constexpr auto storage_reader = caf::atom("reader");
 inline constexpr auto auditor = caf::atom("auditor");   ///< a second reader, for long walks
 inline constexpr auto onlooker = caf::atom("onlooker"); ///< a third, for people who look around
+inline constexpr auto fetcher = caf::atom("fetcher");   ///< a fourth, for Kafka's consumers
 inline constexpr auto coordinator = caf::atom("coord");
 inline constexpr auto partition_supervisor = caf::atom("parts");
 inline constexpr auto session_supervisor = caf::atom("sessions");

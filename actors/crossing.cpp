@@ -60,6 +60,8 @@ constexpr bool is_known(group_wish::subject x) { return x <= group_wish::subject
 constexpr bool is_known(failed_because x) {
   return x >= failed_because::nack && x <= failed_because::overflow;
 }
+constexpr bool is_known(group_kind x) { return x <= group_kind::offsets; }
+constexpr bool is_known(offset_request::kind x) { return x <= offset_request::kind::remove; }
 constexpr bool is_known(overflow_mode x) { return x <= overflow_mode::refuse_and_dead_letter; }
 
 template <class T>

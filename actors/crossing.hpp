@@ -46,6 +46,8 @@
   X(taken_message, 3)                                                                              \
   X(settle_request, 8, 7)                                                                          \
   X(settle_outcome, 3)                                                                             \
+  X(offset_request, 5)                                                                             \
+  X(group_position, 3)                                                                             \
   /* transactions */                                                                               \
   X(transaction_decision, 3)                                                                       \
   X(decide_request, 2)                                                                             \
@@ -56,11 +58,11 @@
   X(undecided_list, 3)                                                                             \
   X(transaction_view, 6)                                                                           \
   /* administration */                                                                             \
-  X(group_policy, 15, 7)                                                                           \
+  X(group_policy, 16, 7)                                                                           \
   X(group_counts, 14, 11)                                                                          \
-  X(group_view, 18, 16)                                                                            \
+  X(group_view, 19, 16)                                                                            \
   X(partition_view, 15, 14)                                                                        \
-  X(policy_update, 16, 7)                                                                          \
+  X(policy_update, 17, 7)                                                                          \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
   X(close_wish, 6, 4)                                                                              \

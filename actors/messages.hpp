@@ -80,6 +80,8 @@ CAF_ADD_TYPE_ID(waybill, (waybill::decide_request))
 CAF_ADD_TYPE_ID(waybill, (waybill::decide_result))
 CAF_ADD_TYPE_ID(waybill, (waybill::undecided_request))
 CAF_ADD_TYPE_ID(waybill, (waybill::undecided_list))
+CAF_ADD_TYPE_ID(waybill, (waybill::offset_request))
+CAF_ADD_TYPE_ID(waybill, (waybill::group_position))
 CAF_END_TYPE_ID_BLOCK(waybill)
 
 // Types for one node alone: CAF leaves their contents out when it writes a message. None of them
@@ -119,6 +121,12 @@ WAYBILL_LOCAL_MESSAGE(waybill::told_alarms)
 WAYBILL_LOCAL_MESSAGE(std::vector<waybill::alarm_report>)
 WAYBILL_LOCAL_MESSAGE(waybill::alarm_news_ptr)
 WAYBILL_LOCAL_MESSAGE(waybill::question_of_story)
+WAYBILL_LOCAL_MESSAGE(waybill::fetch_request)
+WAYBILL_LOCAL_MESSAGE(waybill::fetch_result)
+WAYBILL_LOCAL_MESSAGE(waybill::fetch_report)
+WAYBILL_LOCAL_MESSAGE(waybill::offset_query)
+WAYBILL_LOCAL_MESSAGE(waybill::time_search)
+WAYBILL_LOCAL_MESSAGE(waybill::found_offset)
 #undef WAYBILL_LOCAL_MESSAGE
 
 CAF_ERROR_CODE_ENUM(waybill::ec, "waybill")

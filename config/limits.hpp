@@ -141,6 +141,20 @@ struct amqp_limits {
 /// Of a cluster.
 inline constexpr std::size_t amqp_vhosts_max = 1'000, amqp_policies_max = 1'000;
 
+struct kafka_limits {
+  std::uint64_t partitions = 1; ///< of a new topic, unless the client says; likewise the next two
+  milliseconds keep{604'800'000};
+  milliseconds retain_age{0};        ///< 0: off
+  milliseconds group_expiry{0};      ///< of a group without members and commits; 0: never
+  milliseconds rebalance_delay{500}; ///< for further members to join an empty group
+  std::uint64_t request_bytes_max = 32u << 20;
+  std::uint64_t batch_records_max = 200'000;
+  std::uint64_t fetch_bytes_max = 16u << 20;
+  milliseconds fetch_wait_max{30'000};
+  std::uint64_t members_max = 1'000; ///< of one group
+  std::uint64_t groups_max = 10'000;
+};
+
 struct memory_limits {
   /// Of all caches and buffers together (config/memory_plan.hpp); 0: half of what the process may
   /// use.
@@ -162,6 +176,7 @@ struct limits {
   user_limits users{};
   amqp_limits amqp{};
   memory_limits memory{};
+  kafka_limits kafka{};
 };
 
 /// A limit's value: a count, a span of time, or a factor.

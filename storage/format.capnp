@@ -114,10 +114,11 @@ struct Policy {
   priorities @12 :UInt8;      # the highest; 0: none
   singleActive @13 :Bool;
   failForMs @14 :UInt64;
+  byOffsets @15 :Bool;        # the group commits positions, and gets no deliveries
 }
 
 struct GroupRecord {
-  action @0 :UInt8;   # 1 create, 2 update, 3 remove, 4 seek, 5 let go, 6 seen, 7 purge, 8 close
+  action @0 :UInt8;   # 1 create, 2 update, 3 remove, 4 seek, 5 let go, 6 seen, 7 purge, 8 close, 9 commit
   group @1 :Text;
   policy @2 :Policy;
   start @3 :UInt64;
@@ -125,6 +126,9 @@ struct GroupRecord {
                       # For let go: what was to come back until then, or until earlier, does not
   seen @5 :UInt64;    # for seen: so many messages dropped unread, ever, are known to a person
   purged @6 :List(OffsetRange);   # for purge: these are settled, and nothing of them comes back by `keptUntil`
+                      # For commit: these are acknowledged, and `start` is the new position
+  metadata @7 :Data;  # for commit
+  fence @8 :UInt64;   # for commit: it has no effect after one with a higher fence
 }
 
 struct ProducerRecord {
@@ -311,6 +315,12 @@ struct Skipped {
   ranges @1 :List(OffsetRange);   # ascending
 }
 
+struct GroupPosition {
+  offset @0 :UInt64;
+  metadata @1 :Data;
+  fence @2 :UInt64;
+}
+
 struct GroupState {
   group @0 :Text;
   policy @1 :Policy;
@@ -322,6 +332,7 @@ struct GroupState {
   counts @7 :GroupCounts;
   transfers @8 :List(Transfer);   # ascending by `begun`
   skipped @9 :List(Skipped);      # ascending by `until`
+  position @10 :GroupPosition;    # with `byOffsets`; none: nothing is committed yet
 }
 
 struct AddressedRange {
@@ -345,6 +356,8 @@ struct Mark {
   offset @0 :UInt64;
   bytesBefore @1 :UInt64;
   stampedBefore @2 :Int64;
+  highestTime @3 :Int64;  # no record up to the next mark has a later timestamp; 0: none is Kafka's
+  aheadMs @4 :UInt64;     # the most by which such a timestamp is later than its entry's stamp
 }
 
 struct EpochBegin {
@@ -401,4 +414,7 @@ struct PartitionState {
   requests @17 :List(RememberedRequest);   # the oldest first
   transactions @18 :Transactions;          # none: nothing was ever prepared
   expiries @19 :List(ExpiryRun);           # that some group may still need; ascending
+  sequences @20 :List(ProducerState);      # Kafka's idempotent producers; `instance` is the id
+  forgottenIdsEnd @21 :UInt64;             # only lower ids may have left `sequences`
+  droppedBelow @22 :UInt64;                # the highest of all RetentionRecords
 }

@@ -49,6 +49,7 @@ struct topic_details {
   durability confirms = durability::replicated;
   std::vector<partition_view> partitions;
   std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
+  kafka_topic_options kafka{};
 };
 struct group_details {
   std::string name;
@@ -263,6 +264,57 @@ struct backup_call {
   state_request read{}; ///< a read of the log uses only `after`
   backup_note note{};
 };
+/// As `find_leaders_call`, for all topics that the user may know. It asks no leader.
+struct list_leaders_call {
+  using answer = topic_list;
+};
+/// Reaches the leader on any node. Calls of one session to one partition keep their order.
+struct group_offset_call {
+  using answer = offset_result;
+  std::string topic;
+  std::uint32_t partition = 0;
+  offset_request request{};
+};
+/// The next three calls are answered `not_leader` for a partition that another node leads.
+struct find_offset_call {
+  using answer = found_offset;
+  std::string topic;
+  std::uint32_t partition = 0;
+  offset_query query{};
+};
+/// Answered with the new log start. @errors `bad_argument`: beyond the log's end
+struct delete_records_call {
+  using answer = found_offset;
+  std::string topic;
+  std::uint32_t partition = 0;
+  std::optional<message_offset> before{}; ///< none: the high watermark
+};
+struct fetched_partition {
+  failure why{ec::none, {}};
+  bool is_out_of_range = false;
+  std::int64_t log_start = -1, high_watermark = -1; ///< -1: not known
+  std::vector<shared_bytes> batches{};              ///< in Kafka's format
+  std::uint64_t records = 0;
+  std::shared_ptr<void> memory{}; ///< counts the batches: keep it until they are written
+};
+/// Waits until there are `bytes_min` or a partition has failed, for `wait` at most. The session
+/// applies the limits `kafka.fetch-*`. A session has one fetch at a time.
+struct fetch_call {
+  using answer = std::vector<fetched_partition>; ///< in the order of `parts`
+  struct part {
+    std::string topic;
+    std::uint32_t partition = 0;
+    message_offset from{};
+    std::uint64_t bytes_max = 0;
+    topic_id id{}; ///< as in `delete_topic_call`
+  };
+  std::vector<part> parts{};
+  std::uint64_t bytes_min = 0, bytes_max = 0;
+  milliseconds wait{};
+  std::string client{};              ///< for traces
+  bool accepts_empty_batches = true; ///< which cover a gap at the end
+  bool accepts_zstd = true;
+};
 using admin_call =
     std::variant<create_topic_call, set_topic_call, list_topics_call, describe_topic_call,
                  delete_topic_call, find_leaders_call, list_groups_call, set_group_call,
@@ -271,11 +323,14 @@ using admin_call =
                  verify_call, list_alarms_call, node_stats_call, list_nodes_call,
                  move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call,
                  browse_call, count_group_call, close_partition_call, tell_alarms_call,
-                 finalize_call, backup_call, decide_call, list_undecided_call>;
+                 finalize_call, backup_call, decide_call, list_undecided_call, list_leaders_call,
+                 group_offset_call, find_offset_call, delete_records_call, fetch_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
-using admin_session_actor = caf::typed_actor<caf::reacts_to<atom::admin, call_id, admin_call>,
-                                             caf::reacts_to<atom::vanished>>;
+using admin_session_actor = caf::typed_actor<
+    caf::reacts_to<atom::admin, call_id, admin_call>, caf::reacts_to<atom::vanished>,
+    // That part of a fetch has news; a fetch has waited long enough.
+    caf::reacts_to<atom::changed, call_id, std::uint32_t>, caf::reacts_to<atom::tick>>;
 
 struct opened_producer {
   producer_session_actor session;
@@ -286,6 +341,7 @@ struct opened_producer {
   };
   std::vector<place> partitions;
   topic_id topic{};
+  key_partitioner partitioner = key_partitioner::fnv1a;
 };
 struct subscribed {
   consumer_session_actor session;
@@ -305,7 +361,8 @@ using client_answer =
                  std::vector<node_edges>, verify_result, alarms_answer, figures_ptr, node_list,
                  forced_leader, adoption_ptr, topic_ptr, story_ptr, found_messages, browsed_ptr,
                  taken_message, group_count, close_result, log_slice, state_slice, shared_bytes,
-                 std::vector<backup_status>, decide_result, undecided_list>;
+                 std::vector<backup_status>, decide_result, undecided_list, topic_list,
+                 offset_result, found_offset, std::vector<fetched_partition>>;
 
 /// A client's connection, as sessions see it. Implemented in net/rpc; every call from any thread;
 /// none blocks; after the connection is gone they do nothing.

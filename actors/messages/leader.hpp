@@ -105,6 +105,13 @@ using partition_leader_actor = audited_actor::extend<
     // Likewise, for a backup: committed entries after that position; the newest checkpoint.
     caf::replies_to<atom::replay, log_position>::with<log_slice>,
     caf::replies_to<atom::checkpoint, state_request>::with<state_slice>,
+    // From an admin session, for Kafka's clients: a group's position. Answers once committed.
+    caf::replies_to<atom::group, offset_request>::with<offset_result>,
+    // Likewise, but only from this node. The last one drops the messages before an offset.
+    caf::replies_to<atom::fetch, fetch_request>::with<fetch_result>,
+    caf::reacts_to<atom::fetch, fetch_report>,
+    caf::replies_to<atom::fetch, offset_query>::with<found_offset>,
+    caf::replies_to<atom::fetch, message_offset>::with<found_offset>,
     // From a follower.
     caf::reacts_to<atom::stored, replica_answer>,
     // Likewise, now and then.

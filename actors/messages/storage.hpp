@@ -138,6 +138,10 @@ using storage_reader_actor = caf::typed_actor<
     caf::replies_to<atom::read, partition_id, message_offset, std::uint64_t>::with<entry_list>,
     // From a leader: the offset of the first message stamped then or later, or the next offset.
     caf::replies_to<atom::find, partition_id, std::int64_t>::with<message_offset>,
+    // In the role `fetcher`: as `read`, from the first such message that has not been dropped.
+    caf::replies_to<atom::fetch, partition_id, message_offset, std::uint64_t>::with<entry_list>,
+    // In the role `onlooker`: a record by its own timestamp.
+    caf::replies_to<atom::find, partition_id, time_search>::with<found_offset>,
     // From a leader that begins: entries from an index on, up to so many bytes.
     caf::replies_to<atom::replay, partition_id, log_index, std::uint64_t>::with<entry_list>,
     // From a leader or a follower, an `audited_actor`, in the role `auditor`: its books, or within

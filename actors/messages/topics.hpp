@@ -36,6 +36,7 @@ struct topic_view {
     std::string clients{}; ///< HOST:PORT: where that node has clients connect; empty: not known
   };
   std::vector<place> partitions;
+  kafka_topic_options kafka{};
 };
 using topic_ptr = std::shared_ptr<const topic_view>;
 using topic_list = std::vector<topic_ptr>;
@@ -48,6 +49,7 @@ struct topic_wish {
   durability confirms = durability::replicated;
   bool allow_single_replica = false; ///< in a cluster, one replica must be asked for by name
   retention_update retention{};
+  kafka_topic_options kafka{};
 };
 
 /// What of a topic should become another; absent, or 0 replicas: it stays.
@@ -55,6 +57,8 @@ struct topic_update {
   retention_update retention{};
   std::uint32_t replicas = 0;
   bool allow_single_replica = false; ///< as in `topic_wish`
+  std::optional<bool> fetch_ignores_times{};
+  std::map<std::string, std::optional<std::string>> kafka_configs{}; ///< without a value: removed
 };
 
 /// Tells a topic from an earlier or later one of its name.

@@ -1,6 +1,8 @@
 // Looks at the disk's free space, and tells what has changed.
 #include "actors/node/disk_monitor.hpp"
 
+#include "actors/backlog_board.hpp"
+
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -68,6 +70,7 @@ disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
 void disk_monitor::tick() {
   look();
   watch_pending();
+  watch_backlogs();
   node_.figures->tell(disk_figures{node_.data->counters(), free_bytes_, node_.pending_bytes});
 }
 
@@ -118,6 +121,21 @@ void disk_monitor::watch_pending() {
                         "the node's pending disk writes are back at " + std::to_string(pending) +
                             " bytes or less",
                         false});
+}
+
+/// With three replicas the disk holds about three times what this node leads. The alarm then comes
+/// while more than half of the space is left.
+void disk_monitor::watch_backlogs() {
+  const auto unread = node_.backlogs->read();
+  const auto room = free_bytes_ - std::min(free_bytes_, watch_.minimum());
+  if (!growing_.is_raised() && unread.bytes > room / 4)
+    growing_.raise(
+        "topic " + unread.largest_topic + " has " + std::to_string(unread.largest_bytes >> 20U) +
+        " MiB of unread messages on this node, which no setting deletes, and " +
+        std::to_string(room >> 20U) + " MiB of disk space are left: see `waybill topic set " +
+        unread.largest_topic + " --retain-age`, and kafka.retain-age for new topics");
+  else if (growing_.is_raised() && unread.bytes <= room / 8)
+    growing_.take_back("unread messages take little of the disk again");
 }
 
 } // namespace waybill

@@ -26,12 +26,14 @@ public:
 private:
   void look();
   void watch_pending();
+  void watch_backlogs();
   void announce(const std::string& cause);
 
   caf::local_actor& self_;
   node_context& node_;
   limit_gauge space_;
   disk_watch watch_;
+  standing_alarm growing_{alarms_of(self_), "topic-growing", "retain-age", alarm_level::warning};
   std::uint64_t free_bytes_ = 0;   ///< at the last look
   std::uint64_t unseen_bytes_ = 0; ///< written since
 };

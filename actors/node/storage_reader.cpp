@@ -5,6 +5,7 @@
 #include "actors/node/browse_reader.hpp"
 #include "actors/node/lost_lists.hpp"
 #include "actors/node/lost_survey.hpp"
+#include "actors/node/record_reader.hpp"
 #include "actors/node/story_reader.hpp"
 #include "storage/model/assert.hpp"
 
@@ -46,6 +47,20 @@ struct storage_reader_state {
 
   caf::result<message_offset> find(partition_id partition, wall_time at) {
     const auto found = first_since(*node->data, partition, at);
+    if (!found)
+      return to_error(found.error());
+    return *found;
+  }
+
+  caf::result<entry_list> fetch(partition_id partition, message_offset from, std::uint64_t bytes) {
+    auto found = read_from(*node->data, partition, from, bytes);
+    if (!found)
+      return to_error(found.error());
+    return std::make_shared<const entries>(*std::move(found));
+  }
+
+  caf::result<found_offset> find(partition_id partition, const time_search& request) {
+    const auto found = find_record(*node->data, partition, request, end_of_patience());
     if (!found)
       return to_error(found.error());
     return *found;
@@ -214,6 +229,12 @@ storage_reader(storage_reader_actor::stateful_pointer<storage_reader_state> self
       },
       [&state](atom::find, partition_id id, std::int64_t at) {
         return state.find(id, wall_time{milliseconds{at}});
+      },
+      [&state](atom::fetch, partition_id id, message_offset from, std::uint64_t bytes) {
+        return state.fetch(id, from, bytes);
+      },
+      [&state](atom::find, partition_id id, const time_search& request) {
+        return state.find(id, request);
       },
       [&state](atom::replay, partition_id id, log_index from, std::uint64_t bytes) {
         return state.replay(id, from, bytes);

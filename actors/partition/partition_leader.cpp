@@ -3,6 +3,7 @@
 #include "actors/partition/partition_leader.hpp"
 
 #include "actors/partition/leading/drop_counter.hpp"
+#include "actors/partition/leading/fetch_host.hpp"
 #include "actors/partition/leading/letter_herald.hpp"
 #include "actors/partition/leading/lookup_desk.hpp"
 #include "actors/partition/leading/message_feed.hpp"
@@ -52,7 +53,7 @@ public:
                 {{disk_, record_, replicas_}, scope_, clients_, feed_, transfers_}) {
     for (auto* const each : std::initializer_list<partition_observer*>{
              &clients_, &feed_, &alarms_, &gauges_, &transaction_alarms_, &figures_, &drops_,
-             &herald_, &policies_, &books_, this})
+             &herald_, &policies_, &books_, &fetches_, this})
       served_.observe(*each);
   }
 
@@ -198,6 +199,7 @@ private:
   policy_desk policies_{scope_, served_, clients_};
   replica_books books_{scope_, served_.lead(), replicas_};
   lookup_desk lookups_{scope_, served_, gauges_};
+  fetch_host fetches_{scope_, served_};
 };
 
 auto partition_leader_state::messages_of_clients() {
@@ -239,6 +241,15 @@ auto partition_leader_state::messages_of_clients() {
       },
       [this](atom::close, const close_wish& wish) {
         return by<close_result>(served_.closing(now()), &close_desk::close, wish);
+      },
+      [this](atom::group, const offset_request& request) {
+        return by<offset_result>(served_.offsets(now()), &offset_handler::handle, request);
+      },
+      [this](atom::fetch, const fetch_request& request) { return fetches_.fetch(request); },
+      [this](atom::fetch, const fetch_report& sent) { served_.fetches(now()).report(sent); },
+      [this](atom::fetch, const offset_query& query) { return fetches_.find(query); },
+      [this](atom::fetch, message_offset before) {
+        return by<found_offset>(served_.fetches(now()), &fetch_handler::delete_records, before);
       },
   };
 }

@@ -6,11 +6,16 @@
 #include "actors/session/admin_session.hpp"
 #include "actors/topic_leaders.hpp"
 
+#include <map>
+#include <set>
+
 namespace waybill {
 
 struct admin_calls {
   admin_session_actor::pointer self = nullptr;
   admin_session_args args;
+  std::map<call_id, caf::actor_addr> awaited{}; ///< of `forward_watched`, with their leaders
+  std::set<caf::actor_addr> watched{};
 
   [[nodiscard]] static failure no_partition(const topic_view& topic, std::uint32_t partition) {
     return {ec::unknown_partition, "topic \"" + topic.name + "\" has partitions 0 to " +
@@ -52,6 +57,42 @@ struct admin_calls {
                   self->request(leader, patience(), message...)
                       .then(pass_answer<typename Call::answer>{this, call}, pass_error{this, call});
                 });
+  }
+
+  /// Answers the call with the leader's response, or as soon as the leader ends. One whose node is
+  /// gone never responds.
+  template <class Answer, class... Message>
+  void forward_watched(call_id call, const partition_leader_actor& leader, Message... message) {
+    awaited.emplace(call, leader.address());
+    if (watched.insert(leader.address()).second)
+      self->monitor(leader);
+    self->request(leader, patience(), message...)
+        .then(
+            [this, call](const Answer& found) {
+              if (awaited.erase(call) > 0)
+                answer(call, found);
+            },
+            [this, call](const caf::error& why) {
+              if (awaited.erase(call) > 0)
+                refuse(call, why);
+            });
+  }
+
+  void leader_down(const caf::actor_addr& which) {
+    watched.erase(which);
+    std::erase_if(awaited, [&](const auto& each) {
+      if (each.second == which)
+        answer(each.first,
+               failure{ec::not_leader, "the partition's leader has stopped; try again"});
+      return each.second == which;
+    });
+  }
+
+  /// A monitor would keep the session's memory as long as its leader lives.
+  void quit() {
+    for (const auto& each : watched)
+      self->demonitor(each);
+    self->quit();
   }
 
   /// Goes on with the topic, or answers why not.

@@ -3,10 +3,12 @@
 
 #include "actors/node/version_keeper.hpp"
 #include "actors/process_figures.hpp"
+#include "actors/rules/serving/fetch_handler.hpp"
 #include "actors/session/admin_letter_calls.hpp"
 #include "actors/session/backup_calls.hpp"
 #include "actors/session/count_sum.hpp"
 #include "actors/session/edge_survey.hpp"
+#include "actors/session/fetch_calls.hpp"
 #include "actors/session/filter_checks.hpp"
 #include "actors/session/transaction_calls.hpp"
 #include "actors/topic_leaders.hpp"
@@ -14,7 +16,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 namespace waybill {
 
@@ -43,9 +44,8 @@ struct admin_session_state : admin_letter_calls {
 
   using admin_letter_calls::operator();
 
-  std::map<call_id, caf::actor_addr> audits; ///< under way, with the leader that runs each
-  std::set<caf::actor_addr> watched;         ///< leaders
   transaction_calls transactions{*this};
+  fetch_calls fetches{*this};
 
   // ---- Topics -----------------------------------------------------------------------------------
 
@@ -124,7 +124,8 @@ struct admin_session_state : admin_letter_calls {
                         topic->retention,
                         topic->confirms,
                         {},
-                        topic->replicas});
+                        topic->replicas,
+                        topic->kafka});
       g->all[at].partitions.resize(topic->partitions.size());
       g->left += topic->partitions.size();
       for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
@@ -277,6 +278,7 @@ struct admin_session_state : admin_letter_calls {
   }
 
   /// The same request to each partition; answers `done` when all did it, else the first failure.
+  /// `unknown_group` counts only if no partition has the group.
   template <class Ask>
   void at_every_leader(call_id call, const std::string& topic, Ask ask) {
     with_topic(call, topic, [this, call, ask](const topic_view& found) {
@@ -285,6 +287,7 @@ struct admin_session_state : admin_letter_calls {
           return answer(call, place.why);
       const auto left = std::make_shared<std::size_t>(found.partitions.size());
       const auto failed = std::make_shared<std::optional<failure>>();
+      const auto with_group = std::make_shared<std::size_t>(*left);
       const auto one_less = [this, call, left, failed] {
         if (--*left > 0)
           return;
@@ -296,9 +299,10 @@ struct admin_session_state : admin_letter_calls {
       for (const auto& place : found.partitions)
         ask(place.leader)
             .then([one_less](done) { one_less(); },
-                  [one_less, failed](const caf::error& why) {
-                    if (!*failed)
-                      *failed = to_failure(why);
+                  [one_less, failed, with_group](const caf::error& error) {
+                    const auto why = to_failure(error);
+                    if (!*failed && (why.code != ec::unknown_group || --*with_group == 0))
+                      *failed = why;
                     one_less();
                   });
     });
@@ -309,43 +313,52 @@ struct admin_session_state : admin_letter_calls {
   void operator()(call_id call, const decide_call& what) { transactions.decide(call, what); }
   void operator()(call_id call, const list_undecided_call& what) { transactions.list(call, what); }
 
+  // ---- Kafka's clients
+  // ---------------------------------------------------------------------------
+
+  void operator()(call_id call, const fetch_call& what) { fetches.fetch(call, what); }
+  void operator()(call_id call, const list_leaders_call& what) {
+    forward(call, what, self->request(partitions(), patience(), atom::list_v));
+  }
+  void operator()(call_id call, const group_offset_call& what) {
+    if (!args.node->is_finalized())
+      return answer(call, needs_finalize("Kafka's protocol"));
+    with_leader(call, what.topic, what.partition,
+                [this, call, what](partition_id, const partition_leader_actor& leader) {
+                  forward_watched<offset_result>(call, leader, atom::group_v, what.request);
+                });
+  }
+  void operator()(call_id call, const find_offset_call& what) {
+    with_topic(call, what.topic, [this, call, what](const topic_view& found) {
+      if (const auto why = not_led_here(*this, found, what.partition))
+        return answer(call, *why);
+      auto query = what.query;
+      query.ignores_times = found.kafka.fetch_ignores_times;
+      const auto& leader = found.partitions[what.partition].leader;
+      forward(call, what, self->request(leader, patience(), atom::fetch_v, query));
+    });
+  }
+  void operator()(call_id call, const delete_records_call& what) {
+    with_topic(call, what.topic, [this, call, what](const topic_view& found) {
+      if (const auto why = not_led_here(*this, found, what.partition))
+        return answer(call, *why);
+      const auto before = what.before.value_or(fetch_handler::up_to_high_watermark);
+      const auto& leader = found.partitions[what.partition].leader;
+      forward(call, what, self->request(leader, patience(), atom::fetch_v, before));
+    });
+  }
+
   // ---- The books --------------------------------------------------------------------------------
 
   void operator()(call_id call, const audit_call& what) {
     with_leader(call, what.topic, what.partition,
                 [this, call, what](partition_id, const partition_leader_actor& leader) {
-                  audits.emplace(call, leader.address());
-                  if (watched.insert(leader.address()).second)
-                    self->monitor(leader);
-                  self->request(leader, patience(), atom::audit_v, what.node, what.number)
-                      .then(
-                          [this, call](const audit_answer& found) {
-                            if (audits.erase(call) > 0)
-                              answer(call, found);
-                          },
-                          [this, call](const caf::error& why) {
-                            if (audits.erase(call) > 0)
-                              refuse(call, why);
-                          });
+                  forward_watched<audit_answer>(call, leader, atom::audit_v, what.node,
+                                                what.number);
                 });
   }
 
   void operator()(call_id call, const audit_edges_call&) { survey_edges(*this, call); }
-
-  /// A leader whose node is gone never answers, so clients that wait for its books must ask the
-  /// next.
-  void leader_down(const caf::actor_addr& which) {
-    transactions.leader_down(which);
-    watched.erase(which);
-    for (auto each = audits.begin(); each != audits.end();)
-      if (each->second == which) {
-        answer(each->first,
-               failure{ec::not_leader, "the partition's leader has stopped; try again"});
-        each = audits.erase(each);
-      } else {
-        ++each;
-      }
-  }
 
   void operator()(call_id call, const verify_call& what) {
     with_topic(call, what.topic, [this, call, what](const topic_view& found) {
@@ -446,12 +459,17 @@ admin_session(admin_session_actor::stateful_pointer<admin_session_state> self,
   state.self = self;
   state.args = std::move(args);
   lent_thread::admit(*self); // for decisions; no other call lends a thread
-  self->set_down_handler([&state](const caf::down_msg& down) { state.leader_down(down.source); });
+  self->set_down_handler([&state](const caf::down_msg& down) {
+    state.transactions.leader_down(down.source);
+    state.leader_down(down.source);
+  });
   return {
       [&state](atom::admin, call_id call, const admin_call& what) {
         std::visit([&](const auto& each) { state(call, each); }, what);
       },
-      [self](atom::vanished) { self->quit(); },
+      [&state](atom::vanished) { state.quit(); },
+      [&state](atom::changed, call_id call, std::uint32_t part) { state.fetches.wake(call, part); },
+      [&state](atom::tick) { state.fetches.tick(); },
   };
 }
 

@@ -35,7 +35,11 @@ namespace waybill {
   if (change.overflow > overflow_mode::refuse_and_dead_letter)
     return failure{ec::bad_argument, "the overflow mode is not known here: use refuse, "
                                      "dead-letter or refuse-and-dead-letter"};
+  if (change.kind > group_kind::offsets)
+    return failure{ec::bad_argument, "the group's kind is not known here: use leases or offsets"};
   if (!node.is_finalized()) {
+    if (change.kind == group_kind::offsets)
+      return needs_finalize("a group of the kind offsets");
     if (change.max_length.value_or(no_length_limit) < no_length_limit ||
         change.max_bytes.value_or(no_length_limit) < no_length_limit ||
         change.overflow > overflow_mode::refuse)

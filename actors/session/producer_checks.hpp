@@ -31,6 +31,15 @@ enum class batch_kind : std::uint8_t { plain, prepared };
   return plain ? check(*plain) : plain.error();
 }
 
+[[nodiscard]] net_limits limits_of_session(const limits& all, std::string_view producer);
+/// Checks the batch, and fills in what the request says of it, except its body. A batch of Kafka's
+/// is replaced by its conversion. @param user as for `check_user_ids`
+[[nodiscard]] result<void> complete_request(publish_request& request, shared_bytes& batch,
+                                            const net_limits& limits, std::string_view user);
+/// Why no such producer can be opened; none: it can.
+[[nodiscard]] std::optional<failure> bad_opening(const open_producer_call& request,
+                                                 const node_context& node);
+
 /// Why the topic takes no prepared batch; none: it does.
 [[nodiscard]] inline std::optional<failure>
 bad_prepare(const node_context& node, const std::string& topic, durability confirms) {

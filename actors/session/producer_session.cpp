@@ -1,13 +1,13 @@
 // The producer session: opening, checking batches, interceptors, leaders that end, and closing.
 #include "actors/session/producer_session.hpp"
 
-#include "actors/access/reserved_producers.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/serving/opening_wait.hpp"
 #include "actors/session/producer_checks.hpp"
 #include "actors/topic_leaders.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/request_names.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -31,6 +31,7 @@ struct producer_session_state {
   producer_session_args args;
   topic_id topic;
   durability confirms = durability::replicated;
+  key_partitioner partitioner = key_partitioner::fnv1a;
   std::vector<place> places;
   leader_watch watch;
   struct asked {
@@ -59,19 +60,13 @@ struct producer_session_state {
   std::optional<failure> last_refusal;
 
   [[nodiscard]] const std::string& topic_name() const { return args.producer.topic; }
+  [[nodiscard]] bool is_kafka() const { return args.producer.name == kafka_producer; }
 
   void start(producer_session_args a) {
     args = std::move(a);
     interceptor = args.node->extensions.interceptor_of(topic_name());
-    for (const auto& each : {args.producer.topic, args.producer.name})
-      if (!is_valid_name(each))
-        return refuse({ec::bad_name, "\"" + each +
-                                         "\" is not a valid name: use 1 to 128 characters of a-z "
-                                         "A-Z 0-9 . _ -, not beginning with a dot"});
-    if (is_transfer_producer(args.producer.name))
-      return refuse(
-          {ec::not_allowed, "\"" + args.producer.name +
-                                "\" is reserved for redriving dead letters: choose another name"});
+    if (const auto why = bad_opening(args.producer, *args.node))
+      return refuse(*why);
     look_up_topic(self, args.node, topic_name(),
                   [this](const topic_ptr& found, const failure* why) {
                     if (why)
@@ -93,6 +88,7 @@ struct producer_session_state {
   void open_everywhere(const topic_view& found) {
     topic = found.id;
     confirms = found.confirms;
+    partitioner = found.kafka.partitioner;
     places.resize(found.partitions.size());
     if (args.producer.id != topic_id{} && args.producer.id != topic)
       return refuse({ec::unknown_topic, "the topic \"" + topic_name() +
@@ -100,7 +96,7 @@ struct producer_session_state {
     if (!choose_places())
       return refuse({ec::unknown_partition, "topic \"" + topic_name() + "\" has partitions 0 to " +
                                                 std::to_string(places.size() - 1) + " only"});
-    if (const auto* why = not_ready(found); why && is_whole())
+    if (const auto* why = not_ready(found); why && is_whole() && !is_kafka())
       return refuse(*why);
     opening_since = now_of(*self).steady;
     for (std::uint32_t number = 0; number < places.size(); ++number)
@@ -112,6 +108,10 @@ struct producer_session_state {
   }
 
   void open_first(std::uint32_t number, const topic_view::place& partition) {
+    if (is_kafka()) { // its batches need no opening
+      places[number].open = true;
+      return take_place(number, partition);
+    }
     if (!partition.leader) {
       const bool is_told_why = partition.out_of_service || is_known_elsewhere(partition);
       if (is_told_why || !is_whole())
@@ -220,7 +220,7 @@ struct producer_session_state {
     if (!opening || settled_once < places.size() || !std::ranges::all_of(places, is_settled))
       return;
     opening = false;
-    opened_producer answer{self, {}, topic};
+    opened_producer answer{self, {}, topic, partitioner};
     for (const auto& each : places)
       answer.partitions.push_back({each.told.last,
                                    each.is_asked_for ? each.closed : failure{ec::none, {}},
@@ -235,7 +235,7 @@ struct producer_session_state {
 
   [[nodiscard]] std::optional<failure> refusal(std::uint32_t partition,
                                                const shared_bytes& batch) const {
-    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
+    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     if (ending)
       return failure{ec::stopping, "the node is stopping; try another node, or try again later"};
     if (partition >= places.size())
@@ -249,6 +249,8 @@ struct producer_session_state {
     if (!places[partition].leader)
       return failure{ec::partition_offline,
                      partition_text(topic_name(), partition) + " has no leader now; try again"};
+    if (is_kafka() && places[partition].leader.node() != self->node())
+      return failure{ec::partition_offline, "another node leads the partition; send it there"};
     if (unanswered.size() >= limits.in_flight_max)
       return failure{
           ec::overloaded,
@@ -274,25 +276,19 @@ struct producer_session_state {
       why = bad_prepare(*args.node, topic_name(), confirms);
     if (why)
       return turn_away(call, *why);
-    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
-    const auto checked = check_sent(batch.view(), kind, limits, args.producer.sender);
-    if (!checked)
-      return turn_away(call, checked.error());
+    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
+    const auto opened = places[partition].told.opened;
+    publish_request request{next_question++, args.producer.name, opened, number, previous};
+    request.is_prepared = kind == batch_kind::prepared;
+    if (const auto fine = complete_request(request, batch, limits, args.producer.sender); !fine)
+      return turn_away(call, fine.error());
     if (interceptor &&
         offered_bytes + plain_bytes_of(batch.view()) > args.node->bounds.net.connection_bytes_max)
       return turn_away(call,
                        {ec::overloaded,
                         "the batches that are waiting for the " + interceptor->title() +
                             " have reached what net.connection-bytes-max allows; try again later"});
-    const auto question = next_question++;
-    unanswered.emplace(question, asked{call, partition, checked->messages});
-    const auto opened = places[partition].told.opened;
-    const auto hash = hash_of(batch.view());
-    const auto [messages, timed] = *checked;
-    publish_request request{question, args.producer.name, opened, number, previous,
-                            hash,     messages,           timed,  {}};
-    request.is_prepared = kind == batch_kind::prepared;
-    request.is_divisible = args.producer.name.starts_with(amqp::producer_prefix);
+    unanswered.emplace(request.question, asked{call, partition, request.messages});
     if (interceptor)
       return offer(partition, std::move(request), batch);
     request.body = body_of(request, std::move(batch), std::nullopt);
@@ -436,7 +432,7 @@ struct producer_session_state {
     case verdict::change:
       break;
     }
-    const auto limits = limits_of_producer(args.node->bounds, args.producer.name);
+    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     auto changed = with_headers(what.plain.view(), answer.changed);
     if (!changed)
       return not_allowed(changed.error());
@@ -547,7 +543,7 @@ struct producer_session_state {
     p.elsewhere = is_known_elsewhere(found) ? std::optional{found.why} : std::nullopt;
     if (found.leader)
       bind(number, found.leader);
-    else if (found.out_of_service)
+    else if (found.out_of_service && !is_kafka())
       p.closed = found.why;
   }
 

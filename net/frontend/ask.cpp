@@ -21,10 +21,17 @@ std::uint64_t partitions_managed(const client_answer& listed, std::span<const gr
   return count;
 }
 
-/// What a backup's read counts against `deliver-bytes`; 0 for any other answer.
+/// What a fetch or a backup's read counts against `deliver-bytes`; 0 for any other answer.
 std::uint64_t shipped_bytes(const client_answer& answer) {
   if (const auto* const log = std::get_if<log_slice>(&answer))
     return log->entries.size();
+  if (const auto* const fetched = std::get_if<std::vector<fetched_partition>>(&answer)) {
+    std::uint64_t bytes = 0;
+    for (const auto& part : *fetched)
+      for (const auto& each : part.batches)
+        bytes += each.size();
+    return bytes;
+  }
   const auto* const state = std::get_if<state_slice>(&answer);
   return state ? state->checkpoint.size() + state->letters.size() : 0;
 }
@@ -113,6 +120,9 @@ void client_context::ask_granted(admin_call request, callback<client_answer> the
       !std::exchange(has_backed_up_, true))
     log_use("backup");
   const auto terms = terms_of(request);
+  if (has_name() && std::holds_alternative<fetch_call>(request))
+    for (const auto& each : terms.needs)
+      node().log_access_once(event_of("fetch " + each.topic));
   const auto* const redrive = std::get_if<redrive_call>(&request);
   const bool purges = redrive && redrive->what == letters_action::purge;
   ask_within_quota(

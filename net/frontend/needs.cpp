@@ -90,6 +90,26 @@ struct terms_by_call {
     return {{{consume, c.topic, c.group}}, verb + c.topic + " " + which};
   }
 
+  call_terms operator()(const list_leaders_call&) const { return {}; }
+  call_terms operator()(const find_offset_call& c) const { return {{{read, c.topic}}}; }
+  call_terms operator()(const fetch_call& c) const {
+    call_terms terms;
+    for (const auto& each : c.parts)
+      if (terms.needs.empty() || terms.needs.back().topic != each.topic)
+        terms.needs.push_back({read, each.topic});
+    return terms;
+  }
+  call_terms operator()(const delete_records_call& c) const {
+    const auto end = c.before ? "offset " + std::to_string(c.before->value) : "the end";
+    return managing(c.topic, "topic purge", "up to " + end + in_partition(c.partition));
+  }
+  call_terms operator()(const group_offset_call& c) const {
+    if (c.request.what == offset_request::kind::remove)
+      return managing(c.topic, "group delete", c.request.group + in_partition(c.partition));
+    const bool only_reads = c.request.what == offset_request::kind::read;
+    return {{{only_reads ? see_group : consume, c.topic, c.request.group}}};
+  }
+
   call_terms operator()(const move_partition_call& c) const {
     return {{need{}}, "partition move " + c.wish.topic + in_partition(c.wish.partition)};
   }
@@ -134,6 +154,10 @@ void leave_out_unseen(client_answer& answer, std::span<const grant> grants,
   if (auto* edges = std::get_if<std::vector<node_edges>>(&answer);
       edges && !allows(grants, {need::kind::oversee}))
     edges->clear();
+  if (auto* leaders = std::get_if<topic_list>(&answer))
+    std::erase_if(*leaders, [grants](const topic_ptr& each) {
+      return !allows(grants, {need::kind::know, each->name});
+    });
   auto* topics = std::get_if<std::vector<topic_details>>(&answer);
   if (!topics)
     return;

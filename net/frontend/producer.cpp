@@ -4,6 +4,7 @@
 #include "actors/access/reserved_producers.hpp"
 #include "config/lent_thread.hpp"
 #include "net/frontend/client_context.hpp"
+#include "storage/kafka/record_batch.hpp"
 #include "storage/model/compression.hpp"
 
 namespace waybill::frontend {
@@ -31,7 +32,7 @@ failure failure_of(const batch_in_flight& batch, failure why) {
 producer::producer(std::shared_ptr<client_context> client, open_producer_call request,
                    producer_options options, callback<result<producer_info>> then)
     : client_session{std::move(client), {need::kind::publish, request.topic}, options.timeout},
-      is_memory_reserved_{options.is_memory_reserved} {
+      is_memory_reserved_{options.is_memory_reserved}, is_kafka_{request.name == kafka_producer} {
   auto refusal = check_name_lengths({request.topic.size(), request.name.size()});
   if (!refusal && !options.has_node_name)
     refusal = reserved_producer(request.name);
@@ -47,7 +48,7 @@ producer::producer(std::shared_ptr<client_context> client, open_producer_call re
         auto* const opened = std::get_if<opened_producer>(&answer);
         if (!opened)
           return then(std::get<failure>(answer));
-        then(producer_info{std::move(opened->partitions), opened->topic});
+        then(producer_info{std::move(opened->partitions), opened->topic, opened->partitioner});
       });
 }
 
@@ -84,7 +85,8 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
     sent->answer_at = client_->on().now() + wait;
   sent->is_sent = is_open();
   std::optional<lent_thread> here;
-  if (!is_compressed(bytes)) // else it may unpack to megabytes
+  // A compressed batch may unpack to megabytes.
+  if (!(is_kafka_ ? kafka::has_compression(bytes) : is_compressed(bytes)))
     here.emplace(bytes.size());
   std::invoke(batch.is_prepared ? &session::prepare : &session::publish, *session_, batch.partition,
               batch.number, batch.previous, std::move(batch.bytes), std::move(answered));

@@ -17,6 +17,7 @@ struct producer_options {
 struct producer_info {
   std::vector<opened_producer::place> partitions;
   topic_id topic;
+  key_partitioner partitioner = key_partitioner::fnv1a;
 };
 
 struct numbered_batch {
@@ -45,7 +46,7 @@ public:
 private:
   void ended(const failure& /*why*/) override { release(); }
 
-  const bool is_memory_reserved_;
+  const bool is_memory_reserved_, is_kafka_;
   /// The callbacks that wait for the quota end with it.
   const std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);
 };

@@ -53,6 +53,7 @@ inline void put(format::Policy::Builder out, const group_policy& p) {
   out.setPriorities(static_cast<std::uint8_t>(p.priorities));
   out.setSingleActive(p.single_active);
   out.setFailForMs(span_of(p.fail_for));
+  out.setByOffsets(p.kind == group_kind::offsets);
 }
 
 inline group_policy take(format::Policy::Reader in) {
@@ -70,7 +71,8 @@ inline group_policy take(format::Policy::Reader in) {
           .overflow = overflow_of(in.getOverflow()),
           .priorities = in.getPriorities(),
           .single_active = in.getSingleActive(),
-          .fail_for = milliseconds_of(in.getFailForMs())};
+          .fail_for = milliseconds_of(in.getFailForMs()),
+          .kind = in.getByOffsets() ? group_kind::offsets : group_kind::leases};
 }
 
 } // namespace waybill::detail

@@ -39,6 +39,7 @@ struct group_policy {
   bool single_active = false;   ///< only one consumer at a time gets messages
   /// After `attempts_max`, a message is retried about once a second until it has failed so long.
   milliseconds fail_for{};
+  group_kind kind = group_kind::leases;
   friend bool operator==(const group_policy&, const group_policy&) = default;
 };
 
@@ -116,7 +117,8 @@ enum class group_action : std::uint8_t {
   let_go = 5,
   seen = 6,  ///< a person has seen that retention dropped messages unread
   purge = 7, ///< settles messages that no consumer held
-  close = 8  ///< the partition takes no more messages, for good; names no group
+  close = 8, ///< the partition takes no more messages, for good; names no group
+  commit = 9 ///< sets the position of a group of the kind `offsets`
 };
 
 /// Body of a `group` entry.
@@ -124,13 +126,16 @@ struct group_record {
   group_action action = group_action::create;
   std::string group;
   group_policy policy; ///< for create and update
-  /// For create: the group's first offset. For seek: the offset from which the group reads (again).
+  /// For create: the group's first offset. For seek and commit: the offset from which the group
+  /// reads (again).
   message_offset start;
   /// For seek: skipped unread messages come back if the group seeks back by this time; the clock's
   /// epoch: never. For let_go: messages kept until this time or earlier are let go.
   wall_time kept_until{};
   std::uint64_t seen = 0;             ///< for seen: how many of `group_counts::dropped_unread`
-  std::vector<offset_range> purged{}; ///< for purge: ascending
+  std::vector<offset_range> purged{}; ///< for purge, and what a commit acknowledges: ascending
+  std::string metadata{};             ///< for commit
+  std::uint64_t fence = 0; ///< for commit: it has no effect after one with a higher fence
   friend bool operator==(const group_record&, const group_record&) = default;
 };
 
@@ -293,6 +298,14 @@ struct group_counts {
   friend bool operator==(const group_counts&, const group_counts&) = default;
 };
 
+/// Where the consumers of a group of the kind `offsets` continue.
+struct group_position {
+  std::optional<message_offset> offset{}; ///< none: nothing is committed yet
+  std::string metadata{};
+  std::uint64_t fence = 0; ///< the highest that a commit has had
+  friend bool operator==(const group_position&, const group_position&) = default;
+};
+
 /// The replicated delivery state of one group in one partition.
 struct group_snapshot {
   std::string group;
@@ -307,6 +320,7 @@ struct group_snapshot {
   /// Messages that a seek settled, kept until the key's time. They come back if the group seeks
   /// back.
   std::map<wall_time, std::vector<offset_range>> skipped{};
+  group_position position{};
   friend bool operator==(const group_snapshot&, const group_snapshot&) = default;
 };
 
@@ -373,6 +387,10 @@ struct retention_mark {
   message_offset offset;
   std::uint64_t bytes_before = 0;
   wall_time stamped_before{};
+  /// No record up to the next mark has a later timestamp of its own. The clock's epoch: none of
+  /// them came from a Kafka client.
+  wall_time highest_time{};
+  milliseconds ahead_max{}; ///< by which one of these timestamps is later than its entry's
   friend bool operator==(const retention_mark&, const retention_mark&) = default;
 };
 
@@ -408,6 +426,10 @@ struct partition_snapshot {
   std::vector<remembered_request> requests{}; ///< the oldest first
   transactions_snapshot transactions{};
   std::vector<expiry_run> expiries{}; ///< that some group may still need, ascending
+  /// Kafka's idempotent producers. `instance` is the id, and a batch's number its first sequence.
+  std::vector<producer_snapshot> sequences{};
+  std::uint64_t forgotten_ids_end = 0; ///< only producers with a lower id may have been forgotten
+  message_offset dropped_below{};      ///< the highest of all `retention_record`s
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 

@@ -256,6 +256,8 @@ void put(format::GroupState::Builder out, const group_snapshot& g) {
   put(out.initCounts(), g.counts);
   put_list([&](unsigned n) { return out.initTransfers(n); }, g.transfers);
   put_list([&](unsigned n) { return out.initSkipped(n); }, g.skipped);
+  if (g.position.offset)
+    put(out.initPosition(), g.position);
 }
 group_snapshot take(format::GroupState::Reader in) {
   return {.group = name_of(in.getGroup()),
@@ -267,7 +269,8 @@ group_snapshot take(format::GroupState::Reader in) {
           .dead_letters = take_map<std::map<message_offset, wall_time>>(in.getDeadLetters()),
           .counts = take(in.getCounts()),
           .transfers = take_map<std::map<log_index, transfer_state>>(in.getTransfers()),
-          .skipped = take_map<std::map<wall_time, std::vector<offset_range>>>(in.getSkipped())};
+          .skipped = take_map<std::map<wall_time, std::vector<offset_range>>>(in.getSkipped()),
+          .position = in.hasPosition() ? take(in.getPosition()) : group_position{}};
 }
 
 void put(format::AddressedRange::Builder out, const addressed_range& a) {
@@ -305,6 +308,9 @@ void put(format::GroupRecord::Builder out, const group_record& r) {
   out.setSeen(r.seen);
   if (!r.purged.empty())
     put_list([&](unsigned n) { return out.initPurged(n); }, r.purged);
+  if (!r.metadata.empty())
+    out.setMetadata(data_of(r.metadata));
+  out.setFence(r.fence);
 }
 group_record take(format::GroupRecord::Reader in) {
   const auto action = action_of(in.getAction());
@@ -314,7 +320,9 @@ group_record take(format::GroupRecord::Reader in) {
           .start = message_offset{in.getStart()},
           .kept_until = time_of(in.getKeptUntil()),
           .seen = in.getSeen(),
-          .purged = take_list<offset_range>(in.getPurged())};
+          .purged = take_list<offset_range>(in.getPurged()),
+          .metadata = bytes_of(in.getMetadata()),
+          .fence = in.getFence()};
 }
 
 void put(format::ProducerRecord::Builder out, const producer_record& r) {
@@ -382,6 +390,9 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   out.setClosed(s.is_closed);
   put_list([&](unsigned n) { return out.initRequests(n); }, s.requests);
   put_list([&](unsigned n) { return out.initExpiries(n); }, s.expiries);
+  put_list([&](unsigned n) { return out.initSequences(n); }, s.sequences);
+  out.setForgottenIdsEnd(s.forgotten_ids_end);
+  out.setDroppedBelow(s.dropped_below.value);
   if (s.transactions.counts.prepared.count > 0)
     put(out.initTransactions(), s.transactions);
 }
@@ -403,7 +414,10 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .is_closed = in.getClosed(),
           .requests = take_list<remembered_request>(in.getRequests()),
           .transactions = take(in.getTransactions()),
-          .expiries = take_list<expiry_run>(in.getExpiries())};
+          .expiries = take_list<expiry_run>(in.getExpiries()),
+          .sequences = take_list<producer_snapshot>(in.getSequences()),
+          .forgotten_ids_end = in.getForgottenIdsEnd(),
+          .dropped_below = message_offset{in.getDroppedBelow()}};
 }
 
 template <class Schema, class T>

@@ -26,7 +26,7 @@ inline std::string name_of(capnp::Text::Reader t) {
 }
 
 inline group_action action_of(std::uint8_t number) {
-  if (number < 1 || number > 8)
+  if (number < 1 || number > 9)
     throw bad_content{"group action number " + std::to_string(number) + " is not known here"};
   return static_cast<group_action>(number);
 }
@@ -89,9 +89,22 @@ inline void put(format::Mark::Builder out, const retention_mark& m) {
   out.setOffset(m.offset.value);
   out.setBytesBefore(m.bytes_before);
   out.setStampedBefore(stamp_of(m.stamped_before));
+  out.setHighestTime(stamp_of(m.highest_time));
+  out.setAheadMs(static_cast<std::uint64_t>(m.ahead_max.count()));
 }
 inline retention_mark take(format::Mark::Reader in) {
-  return {message_offset{in.getOffset()}, in.getBytesBefore(), time_of(in.getStampedBefore())};
+  return {message_offset{in.getOffset()}, in.getBytesBefore(), time_of(in.getStampedBefore()),
+          time_of(in.getHighestTime()),
+          milliseconds{static_cast<milliseconds::rep>(in.getAheadMs())}};
+}
+
+inline void put(format::GroupPosition::Builder out, const group_position& p) {
+  out.setOffset(p.offset.value_or(message_offset{}).value);
+  out.setMetadata(data_of(p.metadata));
+  out.setFence(p.fence);
+}
+inline group_position take(format::GroupPosition::Reader in) {
+  return {message_offset{in.getOffset()}, bytes_of(in.getMetadata()), in.getFence()};
 }
 
 inline void put(format::ExpiryRun::Builder out, const expiry_run& r) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <compare>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -156,6 +157,28 @@ inline constexpr std::string_view vhost_topics = "waybill.vhost.";
 /// language use this function, so that a key keeps its partition.
 [[nodiscard]] std::uint32_t partition_of_key(std::string_view key,
                                              std::uint32_t partitions) noexcept;
+
+/// How keys choose their partitions in a topic; numbers are on the wire.
+enum class key_partitioner : std::uint8_t {
+  fnv1a = 0,
+  murmur2 = 1 ///< as Kafka's Java client does
+};
+[[nodiscard]] std::uint32_t partition_of_key(std::string_view key, std::uint32_t partitions,
+                                             key_partitioner by) noexcept;
+
+/// The settings of a topic that matter to Kafka's clients.
+struct kafka_topic_options {
+  key_partitioner partitioner = key_partitioner::fnv1a; ///< never changes
+  bool fetch_ignores_times = false; ///< Fetch returns delayed and expired messages like any others
+  std::map<std::string, std::string> configs{}; ///< as Kafka's clients have set them
+  friend bool operator==(const kafka_topic_options&, const kafka_topic_options&) = default;
+};
+
+/// How a group's consumers settle messages; numbers are on disk.
+enum class group_kind : std::uint8_t {
+  leases = 0, ///< one by one, after a delivery
+  offsets = 1 ///< by committing a position, as Kafka's clients do
+};
 
 /// Bytes that are written once and then shared between actors without a copy.
 class shared_bytes {

@@ -37,6 +37,8 @@ def check_body(e: Entry) -> None:
         if len(e.body) - at != size:
             raise ValueError("the batch has another size than its body says")
         batch = plain_batch(e.body[at:])
+    elif e.kind == 4:
+        check_group(Capnp(e.body), e)
     elif e.kind == 6:
         record = Capnp(e.body)
         batch = record.data(record.pointer(record.root(), 2))
@@ -56,6 +58,15 @@ def check_body(e: Entry) -> None:
             raise ValueError(f"{found} messages in the batch, {e.messages} in the header")
         if e.kind == 10 and len(message.structs(message.pointer(message.root(), 2))) != found:
             raise ValueError("a prepared batch without one transaction name for each message")
+
+
+def check_group(record: Capnp, e: Entry) -> None:
+    """Section 5: a commit acknowledges only messages before it, and before its position."""
+    root = record.root()
+    if record.integer(root, 0, "<B") == 9:
+        for each in record.structs(record.pointer(root, 2)):
+            if record.integer(each, 8) > min(e.first_offset, record.integer(root, 8)):
+                raise ValueError("a commit acknowledges messages that it has not passed")
 
 
 def check_decision(record: Capnp, e: Entry) -> None:

@@ -37,6 +37,12 @@ storage_reader_actor::behavior_type spy(storage_reader_actor::stateful_pointer<s
         return self->delegate(real, atom::read_v, partition, offset, bytes);
       },
       [pass](atom::find, partition_id p, std::int64_t at) { return pass(atom::find_v, p, at); },
+      [pass](atom::fetch, partition_id p, message_offset from, std::uint64_t bytes) {
+        return pass(atom::fetch_v, p, from, bytes);
+      },
+      [pass](atom::find, partition_id p, const time_search& what) {
+        return pass(atom::find_v, p, what);
+      },
       [pass](atom::replay, partition_id p, log_index from, std::uint64_t bytes) {
         return pass(atom::replay_v, p, from, bytes);
       },

@@ -39,7 +39,7 @@ class SmallDisk:
     def alarms(self) -> dict[str, str]:
         said = self.cli.try_call("alarms", "--json")[1]
         return {name: line for line in said.splitlines()
-                for name in ("disk-full", "data-in-memory") if f'"{name}"' in line}
+                for name in ("disk-full", "data-in-memory", "topic-growing") if f'"{name}"' in line}
 
     def publish(self, topic: str, megabytes: int, *options: str) -> None:
         lines = [base64.b64encode(os.urandom(75_000)).decode() for _ in range(10 * megabytes)]
@@ -70,6 +70,17 @@ def fill_up(disk: SmallDisk, free_bytes: int = 28 * MIB) -> None:
         disk.leave_free(free_bytes)  # again and again: the node gives up its spare files meanwhile
         return "disk-full" in disk.alarms() and disk.free() <= free_bytes
     until("the disk is full", is_full)
+
+
+def a_growing_topic_is_announced_early(disk: SmallDisk) -> None:
+    disk.cli.call("topic", "create", "clicks", "--keep", "7d")
+    disk.publish("clicks", 13)
+    alarm = until("the alarm comes", lambda: disk.alarms().get("topic-growing"))
+    must("it names the topic and the setting", "clicks" in alarm and "kafka.retain-age" in alarm, alarm)
+    must("the disk is not full yet", "disk-full" not in disk.alarms())
+    disk.cli.call("topic", "set", "clicks", "--retain-age", "30d")
+    until("the alarm ends", lambda: "topic-growing" not in disk.alarms())
+    disk.cli.call("topic", "delete", "clicks", "--yes")
 
 
 def acknowledged_messages_give_room(disk: SmallDisk) -> None:
@@ -133,7 +144,7 @@ def main() -> None:
         must("tmpfs is a notice", '"notice"' in disk.alarms().get("data-in-memory", ""), disk.alarms())
         disk.cli.call("cluster", "status")
         disk.cli.call("topic", "create", "probe")
-        for story in (acknowledged_messages_give_room, kept_messages_go_at_their_time,
+        for story in (a_growing_topic_is_announced_early, acknowledged_messages_give_room, kept_messages_go_at_their_time,
                       dead_letters_wait_and_give_room, leaders_without_room_end_no_node):
             story(disk)
             say(story.__name__.replace("_", " "))

@@ -107,6 +107,10 @@ caf::result<finding> lookup_desk::explain(const std::string& group) const {
   facts.passed = leases.passed_limits(group);
   const auto fill = leases.fill_of(group);
   facts.pace = gauges_.of(group).pace.at(fill->settled, fill->unsettled, now.steady);
+  if (facts.state.policy.kind == group_kind::offsets)
+    if (const auto end = served_.fetches(now).high_watermark();
+        end < leader_.state().next_offset() && facts.state.committed <= end)
+      facts.fetch_stops_at = end;
   return diagnose(facts);
 }
 

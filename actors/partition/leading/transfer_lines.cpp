@@ -17,7 +17,8 @@ void transfer_lines::look_up(const std::string& name, answer_to<topic_ptr> then)
 void transfer_lines::find_topic(const std::string& name, host_answer<target_topic> then) {
   look_up(name, scope_.gate.converting<topic_ptr>(std::move(then), [](const topic_ptr& found) {
     return target_topic{found->id, found->name,
-                        static_cast<std::uint32_t>(found->partitions.size())};
+                        static_cast<std::uint32_t>(found->partitions.size()),
+                        found->kafka.partitioner};
   }));
 }
 

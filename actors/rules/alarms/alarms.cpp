@@ -144,6 +144,11 @@ constexpr std::array kinds{
     alarm_kind{"unread-dropped", "Retention will soon remove unread messages, or has removed some.",
                "Let the consumers catch up, or raise the limits with `waybill topic set`. After a "
                "removal, `waybill group seen TOPIC GROUP` clears the alarm."},
+    alarm_kind{"topic-growing",
+               "Unread messages in topics with `keep`, such as Kafka's, have reached a quarter of "
+               "the free disk space.",
+               "Consume them, delete abandoned groups, or let them expire with `waybill topic set "
+               "TOPIC --retain-age DURATION`."},
     alarm_kind{"queue-full", "A group or queue has reached its length limit, and refuses messages.",
                "Add consumers, or raise the limit with `waybill group set` or the queue's policy."},
     alarm_kind{"queue-overflowing",

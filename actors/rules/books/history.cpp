@@ -72,31 +72,39 @@ void history::delivered(std::span<const delivery_order> orders, const moment& no
     auto last = first;
     while (std::next(last) != orders.end() && goes_on(*last, *std::next(last)))
       ++last;
-    hand(handed_range::way::delivered, {first->offset, after(last->offset)}, first->consumer,
-         first->attempt, now);
+    hand(handed_range::way::delivered, {first->offset, after(last->offset)},
+         consumers_.at(first->consumer), first->attempt, now);
     first = std::next(last);
   }
 }
 
 void history::given_back(consumer_id who, std::span<const offset_range> ranges, const moment& now) {
   for (const auto& each : ranges)
-    hand(handed_range::way::given_back, each, who, 0, now);
+    hand(handed_range::way::given_back, each, consumers_.at(who), 0, now);
 }
 
-void history::hand(handed_range::way what, offset_range offsets, consumer_id who,
+void history::fetched(const std::string& client, std::span<const offset_range> ranges,
+                      const moment& now) {
+  auto& to = fetchers_.try_emplace(client, consumer{{{}, client}}).first->second;
+  for (const auto& each : ranges)
+    hand(handed_range::way::delivered, each, to, 1, now);
+  if (!to.number)
+    fetchers_.erase(client);
+}
+
+void history::hand(handed_range::way what, offset_range offsets, consumer& to,
                    std::uint32_t attempt, const moment& now) {
   if (!enter(now))
     return;
-  auto& consumer = consumers_.at(who);
-  if (!consumer.number) {
-    consumer.number = static_cast<std::uint32_t>(record_.consumers.size());
-    record_.consumers.push_back(consumer.who);
+  if (!to.number) {
+    to.number = static_cast<std::uint32_t>(record_.consumers.size());
+    record_.consumers.push_back(to.who);
   }
-  const handed_range next{what, offsets, *consumer.number, attempt, at_};
+  const handed_range next{what, offsets, *to.number, attempt, at_};
   if (!record_.handed.empty()) {
     auto& last = record_.handed.back();
     if (last.offsets.end == offsets.first &&
-        last == handed_range{what, last.offsets, *consumer.number, attempt, at_}) {
+        last == handed_range{what, last.offsets, *to.number, attempt, at_}) {
       last.offsets.end = offsets.end;
       return;
     }
@@ -130,6 +138,7 @@ const history_record& history::take() {
     place.steps.reset();
   for (auto& [id, consumer] : consumers_)
     consumer.number.reset();
+  fetchers_.clear();
   begun_.reset();
   size_ = 0;
   return taken_.emplace(std::exchange(record_, {}));

@@ -47,6 +47,8 @@ public:
   void left(consumer_id who);
   /// @param orders as `delivery::deliver` returns them @pre their consumers have joined
   void delivered(std::span<const delivery_order> orders, const moment& now);
+  /// Recorded as deliveries without a group, because Kafka's Fetch names none.
+  void fetched(const std::string& client, std::span<const offset_range> ranges, const moment& now);
   /// The messages came back uncounted. @pre the consumer has joined
   void given_back(consumer_id who, std::span<const offset_range> ranges, const moment& now);
 
@@ -71,7 +73,7 @@ private:
     std::optional<std::uint32_t> number{}; ///< in the record's `consumers`
   };
   void reach(const std::string& node, log_index last, const moment& now);
-  void hand(handed_range::way what, offset_range offsets, consumer_id who, std::uint32_t attempt,
+  void hand(handed_range::way what, offset_range offsets, consumer& to, std::uint32_t attempt,
             const moment& now);
   /// Notes one more event. @returns whether the record has room for it
   [[nodiscard]] bool enter(const moment& now);
@@ -81,6 +83,7 @@ private:
   wall_time at_{};                      ///< never falls, like stamps
   std::map<std::string, place> places_; ///< by node; the empty name: the commit index
   std::map<consumer_id, consumer> consumers_;
+  std::map<std::string, consumer> fetchers_; ///< those in `record_`, by name
   history_record record_;
   std::size_t size_ = 0;
   std::optional<moment> begun_; ///< the time of the record's first event

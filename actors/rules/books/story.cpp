@@ -2,6 +2,7 @@
 #include "actors/rules/books/story.hpp"
 
 #include "actors/rules/delivery/redriven_batch.hpp"
+#include "actors/rules/delivery/sequence_table.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
 #include "storage/model/request_names.hpp"
@@ -144,6 +145,8 @@ result<void> storyteller::read_published(const struct entry& e) {
   story_.producer = is_request ? request_producer : body->producer;
   story_.number = is_request ? batch_number{1} : body->number;
   tell(e, kind::received).who = story_.producer;
+  if (kafka_producer_in(body->producer))
+    story_.steps.back().reason = sequence_text(*body, asked_.offset.value - e.first_offset.value);
   const auto batch = e.body.slice(body->batch);
   if (auto fine = read_batch_of(e, batch); !fine || e.kind != entry_kind::prepared)
     return fine;
@@ -291,8 +294,12 @@ void storyteller::read(const group_record& r, const struct entry& e) {
     tell(e, kind::group_removed, r.group);
     of = {.exists = of.exists, .goes_back = of.goes_back, .is_settled = true};
     return;
+  case group_action::commit:
   case group_action::seek:
-    if (r.start > asked_.offset && !of.is_settled) {
+    if (!of.is_settled && contains(r.purged, asked_.offset)) {
+      tell(e, kind::acked, r.group).reason = "committed offset " + std::to_string(r.start.value);
+      of.is_settled = true;
+    } else if (r.action == group_action::seek && r.start > asked_.offset && !of.is_settled) {
       tell(e, kind::skipped, r.group);
       of.is_settled = true;
     } else if (has_gone_back) {

@@ -113,6 +113,7 @@ std::vector<group_view> deliveries::views() const {
     view.policy = state.policy();
     view.start = state.start_offset();
     view.floor = state.floor();
+    view.committed = state.position().offset;
     view.leased = leading.out_count() + leading.overflowed_count();
     view.delayed = leading.delayed_count();
     const auto unsettled = state.unsettled(impl_->state.next);

@@ -53,6 +53,10 @@ result<void> groups_state::check_policy(const group_policy& p, const delivery_li
   if (p.priorities > 0 && p.ordered)
     return failure{ec::bad_argument,
                    "A group cannot be ordered and have priorities: turn one of the two off."};
+  if (p.kind == group_kind::offsets &&
+      (!p.filter.empty() || p.expires > milliseconds{0} || p.max_length || p.max_bytes))
+    return failure{ec::bad_argument, "A group that Kafka's clients use cannot have a filter, an "
+                                     "expiry or a length limit: use another group."};
   return {};
 }
 

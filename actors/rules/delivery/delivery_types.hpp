@@ -115,6 +115,7 @@ struct group_view {
   wall_time oldest{};
   std::uint64_t undecided = 0;  ///< prepared messages; neither ready, leased nor delayed
   std::uint64_t unexamined = 0; ///< of `ready`: the group's filter has not seen them
+  std::optional<message_offset> committed{}; ///< of the kind `offsets`; none: no commit yet
 };
 
 /// What a seek does, or would do.

@@ -255,6 +255,32 @@ finding nothing(const group_facts& f) {
   return what;
 }
 
+/// Kafka's consumers hold no leases, so the leader sees only their commits.
+std::optional<finding> by_offsets(const group_facts& f) {
+  const auto& g = f.state;
+  if (g.policy.kind != group_kind::offsets)
+    return std::nullopt;
+  const auto left = g.ready + g.delayed + g.undecided;
+  if (f.fetch_stops_at)
+    return finding{cause::waits_for_time,
+                   "Kafka's consumers get nothing from " +
+                       message_id(f.topic, f.partition, *f.fetch_stops_at) +
+                       " on until that message is due, or its transaction is decided. A topic "
+                       "can be set to ignore delays.",
+                   command("trace", message_id(f.topic, f.partition, *f.fetch_stops_at)), left,
+                   f.fetch_stops_at};
+  if (g.ready == 0 || (g.oldest != wall_time{} && f.now - g.oldest < fresh))
+    return nothing(f);
+  return finding{cause::slow,
+                 waits(g.ready) + oldest(f) + "; Kafka's consumers have committed " +
+                     (g.committed ? "offset " + std::to_string(g.committed->value) : "nothing") +
+                     "." + (f.pace ? pace_text(f) : ""),
+                 describe_group(f),
+                 g.ready,
+                 f.first,
+                 g.oldest};
+}
+
 /// Reasons that differ only in digits get the same shape: `timeout calling 10.0.0.7`.
 std::string shape_of(const std::string& reason) {
   std::string shape;
@@ -269,7 +295,7 @@ std::string shape_of(const std::string& reason) {
 } // namespace
 
 finding diagnose(const group_facts& of) {
-  for (const auto look : {no_replicas, no_consumer, consumers_hold, fails, behind_key,
+  for (const auto look : {no_replicas, by_offsets, no_consumer, consumers_hold, fails, behind_key,
                           waits_for_time, held_back, slow})
     if (auto what = look(of))
       return *std::move(what);

@@ -36,6 +36,7 @@ struct group_facts {
   wall_time delayed_until{};         ///< of `next_delayed`
   std::vector<std::string> passed{}; ///< exceeded limits that hold the group back
   std::optional<pace_watch::pace> pace{};
+  std::optional<message_offset> fetch_stops_at{}; ///< a delayed or undecided message
 };
 
 /// The result of a diagnosis, in words for people.

@@ -28,7 +28,7 @@ group::group(const group_record& created, const offset_set& settled_by_all,
 group::group(const group_snapshot& from)
     : name_{from.group}, policy_{from.policy}, start_{from.start}, settled_{from.settled},
       attempts_{from.attempts}, dead_letters_{from.dead_letters},
-      transfers_{from.transfers}, counts_{from.counts} {
+      transfers_{from.transfers}, counts_{from.counts}, position_{from.position} {
   settled_.add({message_offset{}, from.floor});
   for (const auto& [until, ranges] : from.skipped)
     skipped_.emplace(until, offset_set{ranges});
@@ -48,10 +48,17 @@ group_snapshot group::snapshot() const {
   into.attempts = attempts_;
   into.dead_letters = dead_letters_;
   into.counts = counts_;
+  into.position = position_;
   into.transfers = transfers_;
   for (const auto& [until, some] : skipped_)
     into.skipped.emplace(until, some.ranges());
   return into;
+}
+
+void group::set_policy(const group_policy& policy) {
+  if (policy.kind != policy_.kind)
+    position_ = policy.kind == group_kind::offsets ? group_position{floor()} : group_position{};
+  policy_ = policy;
 }
 
 tally group::settle(offset_range range) {
@@ -153,6 +160,8 @@ void group::forget_skipped(offset_range range) {
 
 void group::purge(offset_range range) {
   skip(range, {});
+  if (policy_.kind == group_kind::offsets && position_.offset < floor())
+    position_.offset = floor();
   attempts_.erase(attempts_.lower_bound(range.first), attempts_.lower_bound(range.end));
 }
 
@@ -162,14 +171,22 @@ std::vector<offset_range> group::seek(const group_record& to, const offset_set& 
                                       std::span<const addressed_range> addressed,
                                       message_offset next) {
   const auto target = std::min(to.start, next);
-  if (start_ > target) {
-    settled_.remove({std::max(target, next), start_}); // a start that lay ahead of the log
-    start_ = target;
-  }
   skip({message_offset{}, target}, to.kept_until);
   attempts_.erase(attempts_.begin(), attempts_.lower_bound(target));
-  offset_set again{settled_.inside({target, next})};
-  for (const auto& range : may_be_gone.inside({target, next}))
+  auto again = reopen({target, next}, may_be_gone, addressed);
+  if (policy_.kind == group_kind::offsets)
+    position_.offset = floor(); // the target may be gone, which would make clients reset
+  return again;
+}
+
+std::vector<offset_range> group::reopen(offset_range rest, const offset_set& may_be_gone,
+                                        std::span<const addressed_range> addressed) {
+  if (start_ > rest.first) {
+    settled_.remove({rest.end, start_}); // a start that lay ahead of the log
+    start_ = rest.first;
+  }
+  offset_set again{settled_.inside(rest)};
+  for (const auto& range : may_be_gone.inside(rest))
     again.remove(range);
   for (const auto& each : addressed) {
     if (each.group != name_)
@@ -256,6 +273,8 @@ std::uint64_t group::digest(bool has_sums) const {
                                    counts_.rolled_back.count, counts_.rolled_back.sum});
   if (counts_.overflowed > 0)
     numbers.push_back(counts_.overflowed);
+  if (position_.offset)
+    numbers.insert(numbers.end(), {position_.offset->value, position_.fence});
   for (const auto& [until, some] : skipped_) {
     numbers.push_back(static_cast<std::uint64_t>(until.time_since_epoch().count()));
     numbers.push_back(some.count());

@@ -39,7 +39,9 @@ public:
   explicit group(const group_snapshot& from);
   [[nodiscard]] group_snapshot snapshot() const;
 
-  void set_policy(const group_policy& policy) { policy_ = policy; }
+  /// A group that turns to the kind `offsets` gets its floor as its position.
+  void set_policy(const group_policy& policy);
+  void set_position(group_position position) { position_ = std::move(position); }
   void arrive(offset_range messages, meant_for whom);
   /// @returns the number of newly settled messages
   std::uint64_t ack(offset_range range);
@@ -56,6 +58,9 @@ public:
   /// @returns the reopened messages, ascending
   std::vector<offset_range> seek(const group_record& to, const offset_set& may_be_gone,
                                  std::span<const addressed_range> addressed, message_offset next);
+  /// The second half of `seek`. @param rest ends with the log
+  std::vector<offset_range> reopen(offset_range rest, const offset_set& may_be_gone,
+                                   std::span<const addressed_range> addressed);
   /// Settles the messages as skipped. No seek of this group brings them back.
   void purge(offset_range range);
   /// Gives up the skipped messages that were kept until `due` or earlier: they no longer come back.
@@ -75,6 +80,7 @@ public:
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const group_policy& policy() const noexcept { return policy_; }
+  [[nodiscard]] const group_position& position() const noexcept { return position_; }
   [[nodiscard]] message_offset start_offset() const noexcept { return start_; }
   [[nodiscard]] message_offset floor() const { return settled_.floor(); }
   [[nodiscard]] const offset_set& settled() const noexcept { return settled_; }
@@ -131,6 +137,7 @@ private:
   std::set<message_offset> locked_; ///< the dead letters of all transfers
   std::map<wall_time, offset_set> skipped_;
   group_counts counts_;
+  group_position position_;
 };
 
 /// Whether a message becomes a dead letter when this delivery has failed. Only a consumer's failure

@@ -52,6 +52,7 @@ struct groups_state::content {
   void remove(group& g, groups_listener* listener);
   void seek(group& g, const group_record& r, groups_listener* listener);
   void purge(group& g, const group_record& r, groups_listener* listener);
+  void commit(group& g, const group_record& r, groups_listener* listener);
   void change(group& g, const group_record& r, groups_listener* listener);
   /// @returns the new dead letters
   std::vector<message_offset> apply(const group_changes& changes, groups_listener* listener);

@@ -224,6 +224,29 @@ void groups_state::content::purge(group& g, const group_record& r, groups_listen
   }
 }
 
+void groups_state::content::commit(group& g, const group_record& r, groups_listener* listener) {
+  if (g.policy().kind != group_kind::offsets || r.fence < g.position().fence)
+    return;
+  const auto floor = g.floor();
+  const bool goes_back = r.start < std::min(g.position().offset.value_or(floor), next);
+  g.set_position({r.start, r.metadata, r.fence});
+  for (const auto& each : r.purged) {
+    const offset_range range{std::max(each.first, floor), std::min(each.end, next)};
+    if (range.first >= range.end)
+      continue;
+    g.ack(range);
+    if (listener)
+      listener->settled(g, range);
+    forget_times(range);
+  }
+  if (!goes_back)
+    return;
+  settle_for_good();
+  const auto again = g.reopen({r.start, next}, settled_by_all, addressed);
+  if (listener)
+    listener->reopened(g, again);
+}
+
 void groups_state::content::change(group& g, const group_record& r, groups_listener* listener) {
   switch (r.action) {
   case group_action::create:
@@ -243,6 +266,8 @@ void groups_state::content::change(group& g, const group_record& r, groups_liste
     return forget_times({message_offset{}, next});
   case group_action::purge:
     return purge(g, r, listener);
+  case group_action::commit:
+    return commit(g, r, listener);
   case group_action::seen:
     return g.saw_dropped(r.seen);
   }

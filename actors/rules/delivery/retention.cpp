@@ -31,15 +31,20 @@ retention::retention(const partition_snapshot& from)
     : published_{from.published}, marks_{from.marks} {}
 
 /// Sets a mark before the entry, if the stretch between two marks would otherwise get too long.
-void retention::arrived(const entry& e) {
+void retention::arrived(const entry& e, std::optional<wall_time> highest_time) {
   // The age of a log from before there were marks is unknown, so it counts as young as possible.
   const mark here{e.first_offset, published_.bytes_before,
                   published_.bytes_before == 0 ? e.stamped : published_.stamped_before};
   published_ = {offsets_of(e).end, here.bytes_before + entry_header_bytes + e.body.size(),
                 e.stamped};
-  if (!marks_.empty() && !is_apart(marks_.back(), published_))
-    return;
-  marks_.push_back(here);
+  const bool is_first = marks_.empty() || is_apart(marks_.back(), published_);
+  if (is_first)
+    marks_.push_back(here);
+  if (auto& last = marks_.back(); highest_time || last.highest_time != wall_time{}) {
+    const auto before = is_first ? wall_time{milliseconds{1}} : highest_time_between(last, here);
+    last.highest_time = std::max(before, highest_time.value_or(e.stamped));
+    last.ahead_max = std::max(last.ahead_max, highest_time.value_or(e.stamped) - e.stamped);
+  }
   if (marks_.size() > marks_max)
     thin_out();
 }
@@ -57,8 +62,14 @@ void retention::thin_out() {
     std::vector<mark> kept;
     for (std::size_t i = 0; i < marks_.size(); ++i) {
       const auto& following = i + 1 < marks_.size() ? marks_[i + 1] : published_;
-      if (kept.empty() || is_apart(kept.back(), following))
+      if (kept.empty() || is_apart(kept.back(), following)) {
         kept.push_back(marks_[i]);
+      } else if (auto& last = kept.back();
+                 std::max(last.highest_time, marks_[i].highest_time) != wall_time{}) {
+        last.highest_time = std::max(highest_time_between(last, marks_[i]),
+                                     highest_time_between(marks_[i], following));
+        last.ahead_max = std::max(last.ahead_max, marks_[i].ahead_max);
+      }
     }
     marks_ = std::move(kept);
   }
@@ -76,6 +87,11 @@ void retention::trim(message_offset first_needed) {
 milliseconds retention::age_at(wall_time then, message_offset offset) const {
   const auto next = std::ranges::upper_bound(marks_, offset, {}, &mark::offset);
   return then - (next == marks_.end() ? published_ : *next).stamped_before;
+}
+
+std::uint64_t retention::bytes_from(message_offset offset) const {
+  const auto first = std::ranges::lower_bound(marks_, offset, {}, &mark::offset);
+  return first == marks_.end() ? 0 : published_.bytes_before - first->bytes_before;
 }
 
 void retention::snapshot(partition_snapshot& into) const {

@@ -31,7 +31,8 @@ public:
   explicit retention(const partition_snapshot& from);
 
   /// An entry with messages was committed. @pre it follows the previous entry
-  void arrived(const entry& e);
+  /// @param highest_time of its records, if they came from a Kafka client
+  void arrived(const entry& e, std::optional<wall_time> highest_time = {});
   /// Drops the marks that only messages before `first_needed` would use.
   void trim(message_offset first_needed);
   /// The least age that the message will have at the time `then`, judged by the marks as retention
@@ -40,6 +41,9 @@ public:
   /// Fills published and marks of a snapshot.
   void snapshot(partition_snapshot& into) const;
   [[nodiscard]] const retention_mark& end_mark() const noexcept { return published_; }
+  [[nodiscard]] const std::vector<retention_mark>& marks() const noexcept { return marks_; }
+  /// The bytes published from that offset on, at least.
+  [[nodiscard]] std::uint64_t bytes_from(message_offset offset) const;
   /// `end_mark` if there is no other.
   [[nodiscard]] const retention_mark& first_mark() const noexcept {
     return marks_.empty() ? published_ : marks_.front();
@@ -73,5 +77,11 @@ private:
   std::uint32_t doublings_ = 0;                 ///< of the least distance between marks
   message_offset warned_below_, dropped_below_; ///< this leader's
 };
+
+/// No record between two neighbouring marks has a later timestamp.
+[[nodiscard]] inline wall_time highest_time_between(const retention_mark& from,
+                                                    const retention_mark& to) {
+  return from.highest_time == wall_time{} ? to.stamped_before : from.highest_time;
+}
 
 } // namespace waybill

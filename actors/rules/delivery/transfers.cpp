@@ -30,8 +30,8 @@ std::string target_name(const transfer_state& t) {
 bool is_transfer_producer(std::string_view name) { return name.starts_with(producer_prefix); }
 
 std::uint32_t transfer_partition(std::string_view key, std::uint32_t source,
-                                 std::uint32_t partitions) {
-  return key.empty() ? source % partitions : partition_of_key(key, partitions);
+                                 std::uint32_t partitions, key_partitioner by) {
+  return key.empty() ? source % partitions : partition_of_key(key, partitions, by);
 }
 
 transfer_verdict judge_transfer(ec answer, arrival known) {

@@ -35,7 +35,8 @@ namespace waybill {
 /// The partition for a message without a target of its own: chosen by key, as for a publish. All
 /// keyless messages of a source partition go to one partition.
 [[nodiscard]] std::uint32_t transfer_partition(std::string_view key, std::uint32_t source,
-                                               std::uint32_t partitions);
+                                               std::uint32_t partitions,
+                                               key_partitioner by = key_partitioner::fnv1a);
 
 /// Whether an earlier send may have arrived. `possible` also if a courier of an earlier leader, or
 /// of the node's earlier process, may have sent.

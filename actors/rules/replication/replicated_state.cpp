@@ -75,9 +75,10 @@ std::uint64_t held_by(const checkpoint& of) {
 replicated_state::replicated_state(const limits& bounds, const partition_snapshot& from,
                                    milliseconds now)
     : bounds_{bounds.partitions}, groups_{bounds.delivery, from}, senders_{bounds.producers, from},
-      requests_{bounds.producers, from}, keeper_{from}, at_{from.at},
-      next_offset_{from.next_offset}, last_stamp_{from.last_stamp}, confirmed_{from.confirmed},
-      has_sums_{from.has_sums}, epochs_{from.epochs}, checkpointed_at_{now} {}
+      requests_{bounds.producers, from}, sequences_{bounds.producers, from}, keeper_{from},
+      at_{from.at}, next_offset_{from.next_offset}, dropped_below_{from.dropped_below},
+      last_stamp_{from.last_stamp}, confirmed_{from.confirmed}, has_sums_{from.has_sums},
+      epochs_{from.epochs}, checkpointed_at_{now} {}
 
 /// What an epoch wrote is named by epoch and index alone, also when its hash was dropped.
 void replicated_state::note_epoch(const entry& e) {
@@ -117,6 +118,7 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   result.mark = mark_before(e);
   note_epoch(e);
   requests_.pass_time(e.stamped);
+  sequences_.pass_time(e.stamped);
   switch (e.kind) {
   case entry_kind::epoch_start:
     break;
@@ -148,8 +150,6 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   case entry_kind::history:
     break; // for people alone
   }
-  if (e.message_count > 0)
-    keeper_.arrived(e);
   at_ = position_of(e);
   next_offset_ = offsets_of(e).end;
   last_stamp_ = e.stamped;
@@ -161,9 +161,13 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
 void replicated_state::apply_messages(const entry& e, const own_entry& known,
                                       groups_listener* listener, applied_entry& into) {
   const auto body = must(decode_publish_body(e.body.view()));
+  if (e.message_count > 0)
+    keeper_.arrived(e, highest_time_of(body));
   if (const auto key = request_key_in(body.producer))
     requests_.apply({*key, body.number.value, e.stamped, position_of(e), e.first_offset});
-  else if (body.producer != request_producer)
+  else if (const auto id = kafka_producer_in(body.producer))
+    sequences_.apply({*id, body.opened, body.number, e.message_count}, e);
+  else if (body.producer != request_producer && body.producer != kafka_producer)
     senders_.apply({body.producer, body.opened, body.number, body.previous,
                     known.batch_hash ? *known.batch_hash : hash_as_sent(body)},
                    position_of(e), e.first_offset, e.message_count, e.stamped);
@@ -193,6 +197,7 @@ void replicated_state::apply_retention(const entry& e, groups_listener* listener
   const auto& record =
       into.record.emplace<retention_record>(must(decode_retention_record(e.body.view())));
   into.unread = groups_.unread_below(std::min(record.dropped_below, next_offset_));
+  dropped_below_ = std::max(dropped_below_, std::min(record.dropped_below, next_offset_));
   const auto expired_before = groups_.transactions().counts().expired.count;
   groups_.apply(record, listener);
   into.expired_transactions = groups_.transactions().counts().expired.count - expired_before;
@@ -245,6 +250,7 @@ void replicated_state::apply_redrive(const entry& e, applied_entry& into) {
   if (e.message_count == 0)
     return;
   groups_.apply_messages(offsets_of(e), record.group);
+  keeper_.arrived(e);
   into.batch = shared_bytes{std::move(record.batch)};
 }
 
@@ -268,6 +274,8 @@ partition_snapshot replicated_state::snapshot() const {
   groups_.snapshot(state);
   senders_.snapshot(state);
   requests_.snapshot(state);
+  sequences_.snapshot(state);
+  state.dropped_below = dropped_below_;
   keeper_.snapshot(state);
   return state;
 }

@@ -8,6 +8,7 @@
 #include "actors/rules/delivery/producers.hpp"
 #include "actors/rules/delivery/request_keys.hpp"
 #include "actors/rules/delivery/retention.hpp"
+#include "actors/rules/delivery/sequence_table.hpp"
 #include "actors/rules/delivery/timed_waits.hpp"
 #include "actors/rules/replication/replica_calls.hpp"
 #include "config/limits.hpp"
@@ -77,10 +78,14 @@ public:
 
   [[nodiscard]] wall_time last_stamp() const noexcept { return last_stamp_; }
 
+  /// Retention, or a request, has dropped all earlier messages.
+  [[nodiscard]] message_offset dropped_below() const noexcept { return dropped_below_; }
+
   /// Read-only: `apply` alone changes the groups.
   [[nodiscard]] const groups_state& groups() const noexcept { return groups_; }
   [[nodiscard]] producers& senders() noexcept { return senders_; }
   [[nodiscard]] request_keys& requests() noexcept { return requests_; }
+  [[nodiscard]] sequence_table& sequences() noexcept { return sequences_; }
   [[nodiscard]] retention& keeper() noexcept { return keeper_; }
 
   /// So old a message will be when the time comes that it waits for, the most of those that wait.
@@ -114,10 +119,11 @@ private:
   groups_state groups_;
   producers senders_;
   request_keys requests_;
+  sequence_table sequences_;
   retention keeper_;
   std::optional<timed_waits> waits_; ///< none: nobody has asked yet
   log_position at_;
-  message_offset next_offset_;
+  message_offset next_offset_, dropped_below_;
   wall_time last_stamp_{};
   tally confirmed_;
   bool has_sums_ = true;

@@ -48,6 +48,8 @@ void consumer_desk::subscribe(const join_request& request, answer_to<join_result
 std::optional<failure> consumer_desk::objection_to(const join_request& request) const {
   if (auto why = context_.closed())
     return why;
+  if (auto why = context_.no_leases(request.group))
+    return why;
   if (const auto policy =
           request.is_sole ? context_.groups().policy_of(request.group) : std::nullopt;
       policy && policy->single_active)

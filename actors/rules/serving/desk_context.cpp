@@ -57,6 +57,25 @@ std::optional<failure> desk_context::no_group(const std::string& group) const {
   return failure{ec::unknown_group, "there is no group \"" + group + "\" in " + leader_.subject()};
 }
 
+std::optional<failure> desk_context::no_leases(const std::string& group) const {
+  if (const auto policy = groups().policy_of(group); !policy || policy->kind == group_kind::leases)
+    return std::nullopt;
+  return failure{
+      ec::not_allowed,
+      "group \"" + group + "\" of " + leader_.subject() +
+          " is used by Kafka's clients: use another group, or stop them and run `waybill "
+          "group set " +
+          leader_.terms().topic + " " + group + " --kind leases`"};
+}
+
+void desk_context::confirm_leadership(answer_to<void> answer) const {
+  if (!leader_.terms().is_clustered)
+    return answer({});
+  if (leader_.log().uncommitted() >= bounds_.partitions.waiting_max)
+    return answer(too_many_waiting());
+  append(entry_kind::delivery, delivery_record{}, answering(std::move(answer)));
+}
+
 std::optional<failure> desk_context::refusal_for(const std::string& group) const {
   if (auto why = leader_.refusal())
     return why;

@@ -38,6 +38,9 @@ public:
   void append(entry_kind kind, const Record& record, on_commit then = {}) const {
     leader_.append(kind, 0, shared_bytes{encode(record)}, std::move(then));
   }
+  /// Answers once an entry is committed that is appended now. A leader that has been replaced
+  /// without knowing it cannot commit one, so its state is current during a successful answer.
+  void confirm_leadership(answer_to<void> answer) const;
   template <class Event, class... With>
   void tell(Event event, const With&... with) const {
     for (auto* const each : observers_)
@@ -51,6 +54,8 @@ public:
   /// The partition is closed, or about to be: for a call that brings messages or consumers.
   [[nodiscard]] std::optional<failure> closed() const;
   [[nodiscard]] std::optional<failure> no_group(const std::string& group) const;
+  /// The group gets no deliveries, because Kafka's clients use it.
+  [[nodiscard]] std::optional<failure> no_leases(const std::string& group) const;
   /// The leader takes no calls, or there is no such group.
   [[nodiscard]] std::optional<failure> refusal_for(const std::string& group) const;
   /// Likewise, or there is no room: for a call that gives the group more to do.

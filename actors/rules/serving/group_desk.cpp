@@ -2,6 +2,7 @@
 #include "actors/rules/serving/group_desk.hpp"
 
 #include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/filter/expression.hpp"
 
@@ -43,6 +44,7 @@ group_policy changed_policy(group_policy p, const policy_update& change) {
   p.priorities = change.priorities.value_or(p.priorities);
   p.single_active = change.single_active.value_or(p.single_active);
   p.fail_for = change.fail_for.value_or(p.fail_for);
+  p.kind = change.kind.value_or(p.kind);
   return p;
 }
 
@@ -72,10 +74,11 @@ void group_desk::set(const std::string& group, const policy_update& change,
 void group_desk::ensure(const join_request& request, answer_to<bool> answer) {
   if (const auto why = context_.lead().refusal())
     return answer(*why);
-  // An update concerns only a consumer that names a filter.
+  // An update concerns only a consumer that names a filter, unless it changes the kind.
   const auto pending = changes_.find(request.group);
   if (request.filter.empty() && context_.groups().has_group(request.group) &&
-      (pending == changes_.end() || pending->second.action == group_action::update))
+      (pending == changes_.end() || (pending->second.action == group_action::update &&
+                                     pending->second.kind == group_kind::leases)))
     return answer(false);
   policy_update change;
   change.filter = request.filter;
@@ -129,6 +132,14 @@ result<group_record> group_desk::record_for(const std::string& group, const poli
     return record;
   if (const auto fine = groups_state::check_policy(policy, bounds); !fine)
     return fine.error();
+  if (existing && existing->kind == group_kind::leases && policy.kind == group_kind::offsets &&
+      (context_.leases().fill_of(group)->consumers > 0 ||
+       awaits_redriven(context_.groups(), group)))
+    return failure{
+        ec::bad_argument,
+        "group \"" + group + "\" of " + context_.lead().subject() +
+            " has consumers of another protocol, or redriven messages that only those can "
+            "get: let them finish, or give Kafka's consumers another group"};
   if (existing)
     return record;
   if (const auto why = context_.closed()) // the group would get what the topic keeps
@@ -176,6 +187,7 @@ void group_desk::expire(const std::string& group) {
 
 void group_desk::append_change(const group_record& record, answer_to<void> answer) {
   changes_[record.group].action = record.action;
+  changes_[record.group].kind = record.policy.kind;
   context_.append(
       entry_kind::group, record,
       answering([this, group = record.group, answer = std::move(answer)](const result<void>& done) {

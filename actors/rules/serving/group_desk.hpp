@@ -42,6 +42,7 @@ private:
   enum class group_start : std::uint8_t { earliest, end };
   struct pending_change {
     group_action action = group_action::create;
+    group_kind kind = group_kind::leases;
     std::vector<answer_to<void>> waiting{};
   };
 

@@ -76,4 +76,9 @@ void history_writer::delivered(std::span<const delivery_order> orders) {
     history_->delivered(orders, context_.time());
 }
 
+void history_writer::fetched(const fetch_report& report) {
+  if (history_)
+    history_->fetched(report.client, report.offsets, context_.time());
+}
+
 } // namespace waybill

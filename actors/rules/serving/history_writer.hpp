@@ -30,6 +30,7 @@ private:
   void left(consumer_id who) override;
   void given_back(consumer_id who, std::span<const offset_range> ranges) override;
   void delivered(std::span<const delivery_order> orders) override;
+  void fetched(const fetch_report& report) override;
 
   const desk_context& context_;
   std::optional<history> history_; ///< none: the node keeps nothing for traces

@@ -96,6 +96,8 @@ void letter_desk::append_redrive(const std::string& group, const std::vector<dea
     return give_up(*why);
   if (const auto why = context_.closed())
     return give_up(*why);
+  if (const auto why = context_.no_leases(group))
+    return give_up(*why);
   if (letters.empty())
     return answer(told);
   auto batch = redriven_batch(lead.terms().topic, lead.terms().partition.number, letters,

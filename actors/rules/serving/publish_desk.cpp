@@ -15,6 +15,10 @@ batch_claim claim_of(const publish_request& request) {
   return {request.producer, request.opened, request.number, request.previous, request.hash};
 }
 
+sequence_claim sequence_of(std::uint64_t id, const publish_request& request) {
+  return {id, request.opened, request.number, request.messages};
+}
+
 } // namespace
 
 void publish_desk::open(const opening_request& request, answer_to<opened_here> answer) {
@@ -69,7 +73,9 @@ batch_verdict publish_desk::judge(const publish_request& request) const {
   auto& lead = context_.lead();
   if (const auto key = request_key_in(request.producer))
     return lead.state().requests().judge({*key, request.number.value}, lead.stamp());
-  if (request.producer == request_producer)
+  if (const auto id = kafka_producer_in(request.producer))
+    return lead.state().sequences().judge(sequence_of(*id, request));
+  if (request.producer == request_producer || request.producer == kafka_producer)
     return take_it{};
   return lead.state().senders().judge(claim_of(request));
 }
@@ -78,7 +84,9 @@ void publish_desk::note_appended(const publish_request& request, log_index entry
   auto& state = context_.lead().state();
   if (const auto key = request_key_in(request.producer))
     state.requests().appended({*key, request.number.value}, entry);
-  else if (request.producer != request_producer)
+  else if (const auto id = kafka_producer_in(request.producer))
+    state.sequences().appended(sequence_of(*id, request), entry);
+  else if (request.producer != request_producer && request.producer != kafka_producer)
     state.senders().appended(claim_of(request), entry);
 }
 
@@ -98,9 +106,12 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
     confirm_again(from, found->as.first_offset, found->as.entry);
     return clients_.send_receipts();
   }
+  const bool is_local =
+      lead.terms().confirms == durability::local && !is_kafka_producer(request.producer);
+  auto& waiting = is_local ? waiting_for_disk_ : waiting_;
   if (const auto* const found = std::get_if<already_appended>(&verdict)) {
-    if (found->entry > confirmed_locally_)
-      return void(waiting_.emplace(found->entry, std::move(from)));
+    if (!is_local || found->entry > confirmed_locally_)
+      return void(waiting.emplace(found->entry, std::move(from)));
     const auto& e = lead.log().kept_from(found->entry).front();
     confirm_again(from, e.first_offset, position_of(e));
     return clients_.send_receipts();
@@ -118,7 +129,7 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   lead.append_together([&] {
     const auto index = lead.append(kind, request.messages, request.body, {},
                                    {{}, request.hash, request.timed, *timed});
-    waiting_.emplace_hint(waiting_.end(), index, std::move(from));
+    waiting.emplace_hint(waiting.end(), index, std::move(from));
     note_appended(request, index);
     consumers_.ride_with_batch(request.body.size());
   });
@@ -238,7 +249,7 @@ void publish_desk::stored(log_index up_to) {
   for (const auto& e : lead.log().kept_from(log_index{confirmed_locally_.value + 1})) {
     if (e.index > up_to)
       break;
-    confirm(e);
+    confirm(e, waiting_for_disk_);
   }
   confirmed_locally_ = std::max(confirmed_locally_, up_to);
   clients_.send_receipts();
@@ -248,15 +259,16 @@ void publish_desk::applied(const entry& e, const applied_entry&, const own_entry
   timed_appended_ -= known.timed_counted;
   if (e.kind == entry_kind::prepared && e.written == context_.lead().leading())
     prepared_appended_ -= e.message_count;
-  confirm(e);
+  confirm(e, waiting_for_disk_);
+  confirm(e, waiting_);
 }
 
-void publish_desk::confirm(const entry& e) {
+void publish_desk::confirm(const entry& e, publishers& waiting) {
   // Receipts leave in the order of the log, and none is left behind.
-  WAYBILL_ASSERT(waiting_.empty() || waiting_.begin()->first >= e.index);
-  for (bool is_first = true; !waiting_.empty() && waiting_.begin()->first == e.index;
+  WAYBILL_ASSERT(waiting.empty() || waiting.begin()->first >= e.index);
+  for (bool is_first = true; !waiting.empty() && waiting.begin()->first == e.index;
        is_first = false) {
-    const auto to = waiting_.extract(waiting_.begin());
+    const auto to = waiting.extract(waiting.begin());
     if (is_first)
       to.mapped().answer({to.mapped().question,
                           {ec::none, {}},
@@ -278,6 +290,7 @@ void publish_desk::confirm_again(const publisher& to, message_offset first,
 }
 
 void publish_desk::ends(const failure& told) {
+  waiting_.merge(waiting_for_disk_);
   for (const auto& [index, each] : std::exchange(waiting_, {}))
     each.answer({each.question, told, {}, {}});
   clients_.send_receipts();

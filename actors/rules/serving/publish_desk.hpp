@@ -31,7 +31,8 @@ public:
   /// Answers once the opening is committed. A request over HTTP needs none; with `take_over` it
   /// claims its key. @errors as `producers::judge_opening`, `request_keys::judge_claim`
   void open(const opening_request& request, answer_to<opened_here> answer);
-  /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it.
+  /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it,
+  /// unless it is a Kafka client's.
   void publish(const publish_request& request, receipt_to answer);
 
 private:
@@ -40,6 +41,9 @@ private:
     receipt_to answer;
     std::vector<std::uint32_t> excess{}; ///< as in `publish_outcome`
   };
+
+  /// By the entry that holds their batch. The first one has sent it, and the others repeat it.
+  using publishers = std::multimap<log_index, publisher>;
 
   void stored(log_index up_to) override;
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
@@ -54,15 +58,14 @@ private:
   [[nodiscard]] length_verdict admit(const publish_request& request);
   [[nodiscard]] std::optional<failure> no_room_for_timed(std::uint32_t more) const;
   [[nodiscard]] std::optional<failure> objection_to_prepare(std::uint32_t more) const;
-  void confirm(const entry& e);
+  void confirm(const entry& e, publishers& waiting);
   void confirm_again(const publisher& to, message_offset first, const log_position& entry);
 
   const desk_context& context_;
   const retention_watch& retention_;
   consumer_desk& consumers_;
   client_host& clients_;
-  /// By the entry that holds their batch. The first one has sent it, and the others repeat it.
-  std::multimap<log_index, publisher> waiting_;
+  publishers waiting_, waiting_for_disk_; ///< for the commit; for the leader's own disk
   log_index confirmed_locally_;    ///< producers of a `local` topic have their receipts up to here
   std::size_t timed_appended_ = 0; ///< messages with a time that are not committed yet
   std::size_t prepared_appended_ = 0; ///< likewise, prepared messages

@@ -8,6 +8,7 @@
 #include "storage/model/records.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -22,10 +23,10 @@ struct publish_request {
   std::string producer;
   producer_epoch opened;
   batch_number number, previous;
-  hash128 hash;               ///< of the batch's bytes
+  hash128 hash{};             ///< of the batch's bytes
   std::uint32_t messages = 0; ///< in the batch: it was checked
   std::uint32_t timed = 0;    ///< of them, those with a time
-  shared_bytes body;          ///< encoded publish_body
+  shared_bytes body{};        ///< encoded publish_body
   /// An interceptor has refused it: it is taken for a repeat alone.
   failure refused{ec::none, {}};
   bool is_prepared = false;  ///< each message waits for a decision; the body names the owner
@@ -181,6 +182,7 @@ struct policy_update {
   std::optional<std::uint32_t> priorities{}; ///< 0: none
   std::optional<bool> single_active{};
   std::optional<milliseconds> fail_for{}; ///< 0: none
+  std::optional<group_kind> kind{};
 };
 
 /// Where a group goes on reading.
@@ -242,6 +244,73 @@ struct carried {
   failure why{ec::none, {}};
   message_offset first;
   log_position entry;
+};
+
+// ---- Reading by offset, as Kafka's clients do
+
+inline constexpr std::size_t commit_metadata_bytes_max = 4'096;
+
+/// `attach` and `commit` create the group, or turn it to the kind `offsets`.
+/// @errors `bad_argument`: it cannot have that kind now, or `remove` has found the other kind;
+/// `fenced`: a higher fence is stored; `limit_reached`: too many groups, or too much metadata
+struct offset_request {
+  enum class kind : std::uint8_t {
+    read,
+    attach, ///< from now on the partition keeps messages for the group
+    commit,
+    detach, ///< removes the group if it has no position
+    remove  ///< succeeds if there is no such group
+  };
+  kind what = kind::read;
+  std::string group{};
+  message_offset offset{}; ///< of a commit, like the next two
+  std::string metadata{};
+  std::uint64_t fence = 0;
+};
+/// The position after the request. A group that does not exist has none.
+using offset_result = group_position;
+
+struct offset_query {
+  enum class kind : std::uint8_t { earliest, latest, time, highest_time };
+  kind what = kind::earliest;
+  std::int64_t timestamp = 0; ///< for `time`, in milliseconds
+  bool ignores_times = false; ///< the topic's setting; the session fills it in
+};
+struct found_offset {
+  std::optional<message_offset> offset{}; ///< none: no record has such a time
+  std::int64_t timestamp = -1;
+};
+
+/// What a storage reader needs to answer a query by time.
+struct time_search {
+  struct stretch {
+    offset_range offsets{};
+    wall_time highest_time{}; ///< no record in it has a later timestamp
+    milliseconds ahead_max{}; ///< as in `retention_mark`
+  };
+  offset_query query{};
+  std::vector<stretch> stretches{}; ///< ascending
+};
+
+struct fetch_request {
+  message_offset from{};
+  std::uint64_t bytes_max = 0; ///< of entries; the first one always comes, unless this is 0
+  bool ignores_times = false;
+  /// Is called once, on the leader's thread, when the high watermark rises or the leader ends.
+  std::weak_ptr<const std::function<void()>> wake{};
+};
+struct fetch_result {
+  message_offset log_start{}, high_watermark{};
+  bool is_out_of_range = false;
+  std::vector<entry> entries{};
+  std::vector<offset_range> visible{}; ///< their messages that may be returned, unless expired
+  message_offset next{};               ///< no other message before this one is visible
+  wall_time now{};                     ///< by the leader's clock
+};
+/// What a client has really been sent, for traces.
+struct fetch_report {
+  std::string client{};
+  std::vector<offset_range> offsets{};
 };
 
 } // namespace waybill

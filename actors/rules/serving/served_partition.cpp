@@ -22,6 +22,7 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
   observe(closing_);
   observe(transactions_);
   observe(expiry_);
+  observe(fetches_);
 }
 
 /// Follows each event that clients may have to hear of. The order is the point:

@@ -4,8 +4,10 @@
 
 #include "actors/rules/serving/close_desk.hpp"
 #include "actors/rules/serving/consumer_desk.hpp"
+#include "actors/rules/serving/fetch_handler.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
 #include "actors/rules/serving/history_writer.hpp"
+#include "actors/rules/serving/offset_handler.hpp"
 #include "actors/rules/serving/publish_desk.hpp"
 #include "actors/rules/serving/transaction_handler.hpp"
 #include "actors/rules/serving/transfer_desk.hpp"
@@ -41,6 +43,8 @@ public:
   [[nodiscard]] transaction_handler& transactions(const moment& now) {
     return at(now, transactions_);
   }
+  [[nodiscard]] offset_handler& offsets(const moment& now) { return at(now, offsets_); }
+  [[nodiscard]] fetch_handler& fetches(const moment& now) { return at(now, fetches_); }
   [[nodiscard]] close_desk& closing(const moment& now) { return at(now, closing_); }
   [[nodiscard]] retention_watch& retention(const moment& now) { return at(now, retention_); }
 
@@ -70,6 +74,8 @@ private:
   close_desk closing_{context_};
   transaction_handler transactions_{context_};
   group_expiry expiry_{context_, groups_};
+  offset_handler offsets_{context_, groups_};
+  fetch_handler fetches_{context_, retention_};
 };
 
 } // namespace waybill

@@ -80,6 +80,7 @@ struct target_topic {
   topic_id id;
   std::string name;
   std::uint32_t partitions = 0;
+  key_partitioner partitioner = key_partitioner::fnv1a;
 };
 
 /// One transfer, for its courier.
@@ -120,6 +121,7 @@ public:
   /// Messages come back without a counted attempt.
   virtual void given_back(consumer_id, std::span<const offset_range>) {}
   virtual void delivered(std::span<const delivery_order>) {}
+  virtual void fetched(const fetch_report&) {}
   virtual void lapsed(const lapsed_leases&) {}
   /// A message that a group still needs is not in the log.
   virtual void missing(message_offset) {}

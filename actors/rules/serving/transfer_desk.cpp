@@ -94,9 +94,9 @@ void transfer_desk::make_parcels(const parcel& blank, const std::vector<dead_let
   std::map<std::uint32_t, open_parcel> open;
   for (const auto& letter : letters) {
     const auto message = read_message(letter.message);
-    const auto number = wish.partition.value_or(
-        transfer_partition(message ? message->key : std::string_view{},
-                           context_.lead().terms().partition.number, to.partitions));
+    const auto number = wish.partition.value_or(transfer_partition(
+        message ? message->key : std::string_view{}, context_.lead().terms().partition.number,
+        to.partitions, to.partitioner));
     auto& into = open[number];
     const auto bytes = letter.message.size() + redrive_headers_bytes_max;
     if (!into.letters.empty() && (into.bytes + bytes > bounds.batch_bytes_max ||

@@ -271,7 +271,7 @@ static_assert(crossing_interface<peer_actor>);
 static_assert(crossing_interface<peer_relay_actor>);
 static_assert(crossing_interface<replica_follower_actor, atom::basis, atom::tick, atom::stop>);
 static_assert(crossing_interface<partition_leader_actor, atom::carried, atom::basis, atom::peer,
-                                 atom::retain, atom::tick, atom::stop>);
+                                 atom::fetch, atom::retain, atom::tick, atom::stop>);
 static_assert(crossing_interface<link_supervisor_actor, atom::changed, atom::session, atom::peer,
                                  atom::tick>);
 

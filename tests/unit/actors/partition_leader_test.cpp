@@ -106,6 +106,15 @@ TEST_CASE("a batch of a `local` topic that comes again has its receipt, whatever
   CHECK_FALSE(first.repeated);
   CHECK(again.repeated);
   CHECK(again.entry == first.entry);
+
+  // Kafka's batches wait for their commit even here, so a later batch is answered first.
+  const publish_request of_kafka{2, "waybill-kafka", {}, {}, {}, {}, 1};
+  const publish_request later{3, "waybill-http-request", {}, {}, {}, {}, 1};
+  for (const auto& each : {of_kafka, later})
+    asker->send(leader, atom::publish_v, caf::actor_cast<publisher_actor>(asker), each);
+  asker->receive(
+      [](atom::published, const publish_outcomes& some) { CHECK(some[0].question == 3); },
+      too_late);
   asker->request(leader, patience, atom::describe_v)
       .receive([&](const partition_view& view) { CHECK(view.commit.index < first.entry.index); },
                [](const caf::error& e) { FAIL(to_failure(e).detail); });

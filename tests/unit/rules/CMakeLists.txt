@@ -5,7 +5,8 @@ waybill_test(small_rules_test
   timed_waits_test.cpp
   LIBRARIES waybill_rules)
 waybill_test(producers_rules_test
-  SOURCES producers_test.cpp producers_model_test.cpp request_keys_test.cpp LIBRARIES waybill_rules)
+  SOURCES producers_test.cpp producers_model_test.cpp request_keys_test.cpp sequence_table_test.cpp
+  LIBRARIES waybill_rules)
 waybill_test(replication_rules_test
   SOURCES replication_test.cpp in_sync_set_test.cpp commit_wait_test.cpp follower_stream_test.cpp election_test.cpp log_ends_test.cpp lost_record_test.cpp sure_copy_test.cpp
           request_window_test.cpp offline_reason_test.cpp upgrade_test.cpp

@@ -1,0 +1,56 @@
+// A leader's reads for Kafka's consumers.
+#include "actors/partition/leading/fetch_host.hpp"
+
+#include "actors/backlog_board.hpp"
+#include "actors/rules/delivery/offset_reading.hpp"
+
+namespace waybill {
+
+fetch_host::~fetch_host() { scope_.node->backlogs->update(scope_.topic, backlog_bytes_, 0); }
+
+void fetch_host::endangered(message_offset /*below*/) {
+  const auto& settings = served_.retention().settings();
+  auto& state = served_.lead().state();
+  const bool only_keeps = !settings.is_off() && settings == retention_settings{settings.keep};
+  scope_.node->backlogs->update(scope_.topic, backlog_bytes_,
+                                only_keeps ? state.keeper().bytes_from(first_unread(state.groups()))
+                                           : 0);
+}
+
+void fetch_host::read(message_offset from, std::uint64_t bytes_max,
+                      host_answer<entry_list> then) const {
+  entries found;
+  for (std::uint64_t bytes = 0; bytes < bytes_max;) {
+    const auto cached = scope_.node->cache.find(scope_.partition, from);
+    if (!cached)
+      break;
+    found.push_back(cached->content);
+    from = offsets_of(cached->content).end;
+    bytes += entry_header_bytes + cached->content.body.size();
+  }
+  if (!found.empty())
+    return then(std::make_shared<const entries>(std::move(found)), served_.context().time());
+  when_answered<entry_list>(scope_.self->request(scope_.reader(role::fetcher), scope_.patience(),
+                                                 atom::fetch_v, scope_.partition, from, bytes_max),
+                            scope_.gate(std::move(then)));
+}
+
+caf::result<fetch_result> fetch_host::fetch(const fetch_request& request) {
+  return answer_surely<fetch_result>(scope_.self, [&](const answer_to<fetch_result>& answer) {
+    served_.fetches(scope_.now()).fetch(request, std::bind_front(&fetch_host::read, this), answer);
+  });
+}
+
+caf::result<found_offset> fetch_host::find(const offset_query& query) {
+  const auto search = [this](time_search request, answer_to<found_offset> then) {
+    when_answered<found_offset>(scope_.self->request(scope_.reader(role::onlooker),
+                                                     scope_.patience(), atom::find_v,
+                                                     scope_.partition, std::move(request)),
+                                std::move(then));
+  };
+  return answer_surely<found_offset>(scope_.self, [&](const answer_to<found_offset>& answer) {
+    served_.fetches(scope_.now()).find(query, search, answer);
+  });
+}
+
+} // namespace waybill

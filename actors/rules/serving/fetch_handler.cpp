@@ -1,0 +1,168 @@
+// Watermarks, gaps, and offsets that are out of range.
+#include "actors/rules/serving/fetch_handler.hpp"
+
+#include "actors/rules/delivery/offset_ranges.hpp"
+#include "actors/rules/delivery/offset_reading.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
+
+#include <algorithm>
+
+namespace waybill {
+
+message_offset fetch_handler::decided_end() const {
+  const auto& undecided = context_.groups().transactions().undecided_offsets();
+  return undecided.empty() ? context_.lead().state().next_offset() : undecided.first();
+}
+
+message_offset fetch_handler::high_watermark() {
+  auto& lead = context_.lead();
+  const auto now = lead.stamp();
+  const auto& timed = context_.groups().timed();
+  const auto delayed =
+      std::find_if(timed.lower_bound(due_end_), timed.end(),
+                   [now](const auto& each) { return each.second.not_before > now; });
+  due_end_ = delayed == timed.end() ? lead.state().next_offset() : delayed->first;
+  if (delayed != timed.end()) {
+    constexpr milliseconds wait_max{60'000};
+    lead.wake_at(context_.time().steady + std::min(delayed->second.not_before - now, wait_max));
+  }
+  return std::min(due_end_, decided_end());
+}
+
+// ---- Fetching -----------------------------------------------------------------------------------
+
+fetch_result fetch_handler::bounds_for(const fetch_request& request) {
+  const auto& state = context_.lead().state();
+  const std::pair ends{high_watermark(), decided_end()};
+  if (waiting_.empty())
+    seen_ends_ = ends;
+  if (waiting_.size() == waiting_.capacity())
+    std::erase_if(waiting_, [](const auto& each) { return each.expired(); });
+  waiting_.push_back(request.wake);
+  return {.log_start = log_start_of(state.groups()),
+          .high_watermark = request.ignores_times ? ends.second : ends.first,
+          .is_out_of_range =
+              request.from < state.dropped_below() || request.from > state.next_offset(),
+          .next = request.from,
+          .now = context_.lead().stamp()};
+}
+
+void fetch_handler::fetch(const fetch_request& request, const entry_source& read,
+                          const answer_to<fetch_result>& answer) {
+  auto& lead = context_.lead();
+  if (const auto why = lead.refusal())
+    return answer(*why);
+  // The client would reset its position, so only a leader that still leads may say so.
+  if (request.from > lead.state().next_offset())
+    return context_.confirm_leadership([this, request, answer](const result<void>& leads) {
+      answer(leads ? result<fetch_result>{bounds_for(request)} : leads.error());
+    });
+  const auto bounds = bounds_for(request);
+  if (bounds.is_out_of_range || request.from >= bounds.high_watermark || request.bytes_max == 0)
+    return answer(bounds);
+  read(request.from, request.bytes_max,
+       lead.time().on_answer([this, bounds, answer](const result<entry_list>& found) {
+         const auto outcome = found ? with_entries(bounds, **found) : found.error();
+         answer(outcome);
+         if (!outcome)
+           context_.lead().cannot_read(outcome.error());
+       }));
+}
+
+result<fetch_result> fetch_handler::with_entries(fetch_result found, const entries& read) const {
+  const auto& groups = context_.groups();
+  const auto from = found.next;
+  offset_ranges gone;
+  for (const auto& e : read) {
+    offset_range range{std::clamp(e.first_offset, found.next, found.high_watermark),
+                       std::clamp(offsets_of(e).end, found.next, found.high_watermark)};
+    add_behind(gone, {found.next, range.first});
+    found.next = range.end;
+    if (e.kind == entry_kind::prepared) // earlier ones may have been rolled back
+      range.first = std::max(range.first, groups.transactions().known_from());
+    if (!is_publish(e.kind) || range.first >= range.end)
+      continue;
+    found.entries.push_back(e);
+    for (const auto& each : groups.transactions().rolled_back().outside(range))
+      add_behind(found.visible, each);
+  }
+  if (read.empty()) {
+    gone.push_back({from, found.high_watermark});
+    found.next = found.high_watermark;
+  }
+  if (gone.empty())
+    return found;
+  if (const auto missing = common(gone, groups.needed()); !missing.empty()) {
+    context_.tell(&partition_observer::missing, missing.front().first);
+    return failure{ec::damaged, "message " + std::to_string(missing.front().first.value) +
+                                    " is missing: audit " + context_.lead().subject() + " at once"};
+  }
+  // A group's members pass over what it has settled without them, such as its dead letters. After
+  // an error they might reset to the end, past unread messages.
+  if (gone.front().first == from && from < found.log_start && !has_reader_at(groups, from))
+    return fetch_result{found.log_start, found.high_watermark, true, {}, {}, from};
+  return found;
+}
+
+void fetch_handler::report(const fetch_report& sent) const {
+  if (!context_.lead().is_leading())
+    return;
+  context_.tell(&partition_observer::fetched, sent);
+  context_.turn();
+}
+
+void fetch_handler::turned() {
+  if (!waiting_.empty() && seen_ends_ != std::pair{high_watermark(), decided_end()})
+    wake_all();
+}
+
+void fetch_handler::wake_all() {
+  for (const auto& each : std::exchange(waiting_, {}))
+    if (const auto wake = each.lock())
+      (*wake)();
+}
+
+// ---- Offsets ------------------------------------------------------------------------------------
+
+void fetch_handler::find(const offset_query& query, const time_searcher& search,
+                         const answer_to<found_offset>& answer) {
+  if (const auto why = context_.lead().refusal())
+    return answer(*why);
+  const auto first = log_start_of(context_.groups());
+  const auto end = query.ignores_times ? decided_end() : high_watermark();
+  if (query.what == offset_query::kind::earliest || query.what == offset_query::kind::latest)
+    return answer(found_offset{query.what == offset_query::kind::earliest ? first : end});
+  const auto& keeper = context_.lead().state().keeper();
+  time_search request{query};
+  retention_mark from;
+  const auto add_up_to = [&](const retention_mark& to) {
+    if (const offset_range range{std::max(from.offset, first), std::min(to.offset, end)};
+        range.first < range.end)
+      request.stretches.push_back({range, highest_time_between(from, to), from.ahead_max});
+    from = to;
+  };
+  std::ranges::for_each(keeper.marks(), add_up_to);
+  add_up_to(keeper.end_mark());
+  search(std::move(request), answer);
+}
+
+void fetch_handler::delete_records(message_offset before, const answer_to<found_offset>& answer) {
+  const auto& lead = context_.lead();
+  if (const auto why = lead.refusal())
+    return answer(*why);
+  if (lead.log().uncommitted() >= context_.bounds().partitions.waiting_max)
+    return answer(context_.too_many_waiting());
+  retention_record record{before == up_to_high_watermark ? high_watermark() : before, {}};
+  if (record.dropped_below > decided_end())
+    return answer(failure{ec::bad_argument, "the records of " + lead.subject() +
+                                                " can be deleted only up to offset " +
+                                                std::to_string(decided_end().value)});
+  if (retention_.settings().keep > milliseconds{0})
+    record.kept_from = record.dropped_below;
+  context_.append(entry_kind::retention, record, [this, answer](const result<applied_entry>& done) {
+    answer(done ? result<found_offset>{found_offset{log_start_of(context_.groups())}}
+                : done.error());
+  });
+}
+
+} // namespace waybill

@@ -1,0 +1,88 @@
+// From a request about a position to its entry and its answer.
+#include "actors/rules/serving/offset_handler.hpp"
+
+#include "actors/rules/delivery/offset_reading.hpp"
+
+namespace waybill {
+
+void offset_handler::handle(const offset_request& request, const answer_to<offset_result>& answer) {
+  using kind = offset_request::kind;
+  if (const auto why = context_.lead().refusal())
+    return answer(*why);
+  if (!is_valid_name(request.group))
+    return answer(failure{ec::bad_name, "\"" + request.group + "\" is not a valid group name"});
+  if (request.metadata.size() > commit_metadata_bytes_max)
+    return answer(failure{ec::limit_reached, "a commit's metadata may have at most " +
+                                                 std::to_string(commit_metadata_bytes_max) +
+                                                 " bytes"});
+  const answer_to<void> report = [this, group = request.group, answer](const result<void>& done) {
+    answer(done ? result<offset_result>{position_of(context_.groups(), group)} : done.error());
+  };
+  // A replaced leader may not know the first commit, and its answer would reset the position.
+  if (request.what == kind::read)
+    return context_.confirm_leadership(report);
+  if (request.what == kind::detach || request.what == kind::remove)
+    return remove(request, report);
+  policy_update change;
+  change.kind = group_kind::offsets;
+  groups_.set(request.group, change, [this, request, report](const result<void>& done) {
+    if (done && request.what == kind::commit)
+      commit(request, report);
+    else
+      report(done);
+  });
+}
+
+result<void> offset_handler::check_commit(const std::string& group, std::uint64_t fence) const {
+  if (fence >= position_of(context_.groups(), group).fence)
+    return {};
+  return failure{ec::fenced, "group \"" + group + "\" of " + context_.lead().subject() +
+                                 " has a commit from a later coordinator: join the group again"};
+}
+
+/// No change of the group is pending, so it still has its kind when the entry is applied. A full
+/// disk is no obstacle: commits make room.
+void offset_handler::commit(const offset_request& request, const answer_to<void>& answer) {
+  const auto& lead = context_.lead();
+  if (const auto why = lead.refusal())
+    return answer(*why);
+  if (const auto why = context_.closed()) // a commit may reopen messages
+    return answer(*why);
+  if (lead.log().uncommitted() >= context_.bounds().partitions.waiting_max)
+    return answer(context_.too_many_waiting());
+  if (const auto allowed = check_commit(request.group, request.fence); !allowed)
+    return answer(allowed);
+  group_record record{group_action::commit, request.group, {}, request.offset};
+  record.purged =
+      acknowledged_by_commit(context_.groups(), request.group, request.offset, lead.stamp());
+  record.metadata = request.metadata;
+  record.fence = request.fence;
+  ++commits_appended_[request.group];
+  context_.append(entry_kind::group, record,
+                  [this, group = request.group, fence = request.fence,
+                   answer](const result<applied_entry>& outcome) {
+                    if (--commits_appended_.at(group) == 0)
+                      commits_appended_.erase(group);
+                    answer(outcome ? check_commit(group, fence) : outcome.error());
+                  });
+}
+
+void offset_handler::remove(const offset_request& request, const answer_to<void>& answer) {
+  const auto& group = request.group;
+  if (groups_.is_changing(group))
+    return answer(failure{ec::overloaded, "group \"" + group + "\" is being changed; try again"});
+  const auto policy = context_.groups().policy_of(group);
+  if (!policy)
+    return answer({});
+  if (request.what == offset_request::kind::detach &&
+      (position_of(context_.groups(), group).offset || commits_appended_.contains(group) ||
+       context_.leases().has_letters(group)))
+    return answer({});
+  if (policy->kind != group_kind::offsets)
+    return answer(failure{ec::bad_argument, "group \"" + group + "\" of " +
+                                                context_.lead().subject() +
+                                                " is not Kafka's: use `waybill group delete`"});
+  groups_.remove(group, answer);
+}
+
+} // namespace waybill

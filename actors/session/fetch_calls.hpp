@@ -1,0 +1,65 @@
+// An admin session's fetches for one Kafka connection. It asks the partitions in turn, so that the
+// byte limits are exact, encodes their entries, and waits until a leader wakes it.
+#pragma once
+
+#include "actors/session/admin_calls.hpp"
+#include "storage/model/memory_pool.hpp"
+
+#include <deque>
+#include <map>
+
+namespace waybill {
+
+/// Why this node does not serve the partition to Kafka's clients; none: it leads it.
+[[nodiscard]] std::optional<failure> not_led_here(const admin_calls& session,
+                                                  const topic_view& topic, std::uint32_t partition);
+
+class fetch_calls {
+public:
+  explicit fetch_calls(admin_calls& session) : session_{session} {}
+
+  void fetch(call_id call, const fetch_call& request);
+  /// The leader of that part has news.
+  void wake(call_id call, std::uint32_t part);
+  void tick();
+
+private:
+  struct part_state {
+    message_offset next{};
+    std::uint64_t bytes = 0;
+    bool is_queued = true;
+    std::shared_ptr<const std::function<void()>> wake{};
+  };
+  struct active_fetch {
+    call_id call;
+    fetch_call request;
+    milliseconds deadline;
+    std::shared_ptr<memory_reservation> memory;
+    std::vector<part_state> parts{};
+    std::vector<fetched_partition> answer{};
+    std::deque<std::uint32_t> queue{}; ///< parts to ask
+    std::uint64_t bytes = 0;
+    bool is_asking = false;
+    bool is_due = false; ///< a part has failed or is full, so waiting is of no use
+  };
+
+  void proceed();
+  void enqueue(std::uint32_t part);
+  void look_up(std::uint32_t part);
+  void ask(std::uint32_t part, const topic_ptr& topic);
+  [[nodiscard]] std::uint64_t room_for(std::uint32_t part) const;
+  void take(std::uint32_t part, const topic_view& topic, const fetch_result& found);
+  void fail(std::uint32_t part, const failure& why);
+  void finish();
+  [[nodiscard]] milliseconds now() const { return now_of(*session_.self).steady; }
+
+  admin_calls& session_;
+  std::unique_ptr<active_fetch> active_; ///< null: none
+  std::map<std::string, topic_ptr> topics_;
+  milliseconds topics_expire_{};
+  std::optional<milliseconds> next_tick_;
+  std::uint64_t fetches_ = 0; ///< rotates the first partition
+  std::optional<memory_account> memory_;
+};
+
+} // namespace waybill

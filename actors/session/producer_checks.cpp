@@ -1,0 +1,74 @@
+// Checks a native batch, or converts one of Kafka's.
+#include "actors/session/producer_checks.hpp"
+
+#include "actors/access/reserved_producers.hpp"
+#include "storage/kafka/record_batch.hpp"
+
+namespace waybill {
+
+namespace {
+
+result<void> convert_records(publish_request& request, shared_bytes& batch,
+                             const net_limits& limits, std::string_view user) {
+  auto converted = kafka::convert(
+      batch.view(), {limits.batch_messages_max, limits.message_bytes_max, limits.batch_bytes_max});
+  if (!converted)
+    return converted.error();
+  batch = std::move(converted->batch);
+  if (!user.empty()) {
+    const auto plain = plain_batch(batch);
+    if (auto why = plain ? check_user_ids(plain->view(), user) : plain.error())
+      return *std::move(why);
+  }
+  if (const auto id = converted->producer_id)
+    request.producer = kafka_producer_of(*id);
+  request.opened = {converted->producer_epoch};
+  request.number = {converted->first_sequence};
+  request.previous = {
+      static_cast<std::uint64_t>(std::max<std::int64_t>(converted->highest_timestamp, 0))};
+  request.messages = converted->records;
+  return {};
+}
+
+} // namespace
+
+net_limits limits_of_session(const limits& all, std::string_view producer) {
+  auto own = limits_of_producer(all, producer);
+  if (producer == kafka_producer) {
+    own.batch_messages_max = all.kafka.batch_records_max;
+    own.in_flight_max = all.partitions.waiting_max; // one request has a batch for each partition
+  }
+  return own;
+}
+
+result<void> complete_request(publish_request& request, shared_bytes& batch,
+                              const net_limits& limits, std::string_view user) {
+  if (request.producer == kafka_producer)
+    return convert_records(request, batch, limits, user);
+  const auto checked = check_sent(
+      batch.view(), request.is_prepared ? batch_kind::prepared : batch_kind::plain, limits, user);
+  if (!checked)
+    return checked.error();
+  request.hash = hash_of(batch.view());
+  request.messages = checked->messages;
+  request.timed = checked->timed;
+  request.is_divisible = request.producer.starts_with(amqp::producer_prefix);
+  return {};
+}
+
+std::optional<failure> bad_opening(const open_producer_call& request, const node_context& node) {
+  for (const auto& each : {request.topic, request.name})
+    if (!is_valid_name(each))
+      return failure{ec::bad_name, "\"" + each +
+                                       "\" is not a valid name: use 1 to 128 characters of a-z "
+                                       "A-Z 0-9 . _ -, not beginning with a dot"};
+  if (is_transfer_producer(request.name))
+    return failure{ec::not_allowed,
+                   "\"" + request.name +
+                       "\" is reserved for redriving dead letters: choose another name"};
+  if (request.name == kafka_producer && !node.is_finalized())
+    return needs_finalize("Kafka's protocol");
+  return std::nullopt;
+}
+
+} // namespace waybill
