@@ -82,10 +82,9 @@ void history::tick_clients() {
     return;
   for (auto& each : producers_)
     each.tick();
-  for (auto& each : consumers_)
-    each.tick();
-  decider_.tick();
-  make_groups();
+  if (s.how.kafka)
+    kafka_sender_.tick();
+  tick_groups();
   if (s.is_ebbing)
     ask_to_close();
   drop_some();
@@ -455,7 +454,7 @@ bool history::is_settled() {
   auto* l = who_leads();
   s.is_quiet = s.eyes.receipts() > receipts_when_calm_ || s.eyes.is_closed();
   if (!l || !s.is_quiet || !std::ranges::all_of(producers_, &producer::is_done) ||
-      !is_placed(s.record))
+      !kafka_sender_.is_done() || !is_placed(s.record))
     return false;
   return are_groups_done(*l);
 }

@@ -4,6 +4,7 @@
 
 #include "actors/rules/books/ledger.hpp"
 #include "clients.hpp"
+#include "kafka_clients.hpp"
 #include "node.hpp"
 #include "scene.hpp"
 
@@ -64,7 +65,7 @@ private:
   void calm_down();
   [[nodiscard]] bool enlarge_replaced_disks();
   [[nodiscard]] bool can_lose(const host& some) const;
-  void make_groups();
+  void tick_groups();
   void drop_some();
   [[nodiscard]] hosted_leader* who_leads() const;
   void look_at_deliveries();
@@ -75,6 +76,8 @@ private:
   audited_partition audit(const host& at, const partition_snapshot& state) const;
 
   decider decider_{s};
+  kafka_sender kafka_sender_{s};
+  kafka_reader kafka_reader_{s};
   std::deque<producer> producers_;
   std::deque<consumer> consumers_;
   std::unique_ptr<history> target_; ///< of transfers

@@ -51,7 +51,12 @@ void history::set_filter(hosted_leader& at, std::uint32_t group) {
 }
 
 /// A consumer that joins first makes its group with the default policy.
-void history::make_groups() {
+void history::tick_groups() {
+  for (auto& each : consumers_)
+    each.tick();
+  if (s.how.kafka)
+    kafka_reader_.tick();
+  decider_.tick();
   auto* l = who_leads();
   if (!l)
     return;
@@ -61,7 +66,7 @@ void history::make_groups() {
 }
 
 /// One transaction stays undecided until all else is settled, but for what waits behind it in an
-/// ordered group. A closed partition gets no deleted group back.
+/// ordered or Kafka group. A closed partition gets no deleted group back.
 bool history::are_groups_done(hosted_leader& at) {
   const auto& groups = at.rules().state().groups();
   const auto views = at.rules().leases().views();
@@ -69,16 +74,19 @@ bool history::are_groups_done(hosted_leader& at) {
     return each.ready + each.leased + each.delayed == 0 &&
            !(target_ && is_on_its_way(*groups.transfers_of(each.group), target_->s.partition));
   };
-  if (!std::ranges::all_of(views, [&](const auto& v) { return v.policy.ordered || is_done(v); }))
+  if (!std::ranges::all_of(views, [&](const auto& v) {
+        return v.policy.ordered || v.policy.kind == group_kind::offsets || is_done(v);
+      }))
     return false;
   if (s.eyes.transactions().undecided() <= 1)
     decider_.decide_last();
   if (s.eyes.transactions().undecided() > 0 || !std::ranges::all_of(views, is_done) ||
       std::ranges::any_of(views, [](const group_view& each) { return each.undecided > 0; }))
     return false;
-  return s.eyes.is_closed() || (views.size() == s.how.groups + (s.how.broadcast ? 1 : 0) &&
-                                groups.has_group(staying_instance) == s.how.broadcast &&
-                                !groups.has_group(retiring_instance));
+  return s.eyes.is_closed() ||
+         (views.size() == s.how.groups + (s.how.broadcast ? 1 : 0) + (s.how.kafka ? 1 : 0) &&
+          groups.has_group(staying_instance) == s.how.broadcast &&
+          !groups.has_group(retiring_instance));
 }
 
 } // namespace waybill::simulation

@@ -35,17 +35,20 @@ leader_terms terms_of(const scene& s, const host& at, won_claim won,
 }
 
 std::string words_for(const group_record& record) {
-  static constexpr std::array<const char*, 9> words{"",
-                                                    "begins",
-                                                    "has another policy",
-                                                    "ends",
-                                                    "goes on from ",
-                                                    "lets go of what it skipped",
-                                                    "knows what was dropped",
-                                                    "is purged",
-                                                    "the partition is closed"};
+  static constexpr std::array<const char*, 10> words{"",
+                                                     "begins",
+                                                     "has another policy",
+                                                     "ends",
+                                                     "goes on from ",
+                                                     "lets go of what it skipped",
+                                                     "knows what was dropped",
+                                                     "is purged",
+                                                     "the partition is closed",
+                                                     "commits "};
   return record.group + " " + words.at(std::size_t(record.action)) +
-         (record.action == group_action::seek ? std::to_string(record.start.value) : "") +
+         (record.action == group_action::seek || record.action == group_action::commit
+              ? std::to_string(record.start.value)
+              : "") +
          (record.policy.filter.empty() ? "" : ", filter " + record.policy.filter);
 }
 

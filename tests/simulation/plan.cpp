@@ -41,7 +41,9 @@ std::string_view to_string(mistake what) {
       "a take grants credit",
       "a closing overlooks what is appended",
       "the last decision wins",
-      "a seek reopens a rollback"};
+      "a seek reopens a rollback",
+      "a producer may begin with any sequence",
+      "a replaced leader answers with its position"};
   return names.at(static_cast<std::size_t>(what));
 }
 
@@ -95,6 +97,7 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
   p.limits = planted == mistake::none && p.small_disk_bytes == 0 && below(4) == 0;
   p.priorities = planted == mistake::none && below(3) == 0;
   p.single_active = planted == mistake::none && below(5) == 0;
+  p.kafka = planted == mistake::none ? below(4) == 0 : planted >= mistake::takes_any_first_sequence;
   return p;
 }
 
@@ -114,6 +117,8 @@ std::string to_text(const plan& p) {
     text += "; filters";
   if (p.broadcast)
     text += "; broadcast";
+  if (p.kafka)
+    text += "; Kafka's clients";
   if (p.limits)
     text += "; length limits";
   if (p.priorities)
@@ -155,7 +160,7 @@ std::vector<plan> simpler_than(const plan& p) {
   if (p.nodes > p.replicas)
     without([](plan& less) { --less.nodes; });
   for (const auto field : {&plan::ordered, &plan::closes, &plan::filters, &plan::limits,
-                           &plan::priorities, &plan::single_active, &plan::broadcast})
+                           &plan::priorities, &plan::single_active, &plan::broadcast, &plan::kafka})
     if (p.*field)
       without([field](plan& less) { less.*field = false; });
   return all;

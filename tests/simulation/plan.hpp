@@ -71,6 +71,8 @@ enum class mistake : std::uint8_t {
   closes_by_count,       ///< by what is committed, although messages are appended
   last_decision_wins,    ///< a leader takes a decision that opposes an earlier one
   seek_reopens_rollback, ///< like any other settled message
+  takes_any_first_sequence, ///< of a Kafka producer that the partition has never seen
+  reads_position_unchecked, ///< without proof that the leader still leads
   count_
 };
 [[nodiscard]] std::string_view to_string(mistake what);
@@ -98,6 +100,7 @@ struct plan {
   bool limits = false;                ///< groups have length limits
   bool priorities = false;            ///< messages and consumers have priorities
   bool single_active = false;         ///< groups have a single active consumer, most of the time
+  bool kafka = false;                 ///< an idempotent producer, and a group that commits offsets
 };
 
 [[nodiscard]] plan draw_plan(std::uint64_t seed, mistake planted = mistake::none);

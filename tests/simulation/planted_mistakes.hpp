@@ -28,6 +28,8 @@ struct planted_mistakes {
   static void settle_apart(served_partition& of, message_offset letter);
   /// A message that is decided already gets the outcome of this decision.
   static void overrule(const replicated_state& of, const transaction_decision& last);
+  /// Every unknown Kafka producer counts as a forgotten one.
+  static void trust_unknown_producers(sequence_table& of) { of.forgotten_ids_end_ = UINT64_MAX; }
   /// If the entry that was just applied is a seek, it also reopens rolled-back messages.
   /// @param listener null at a follower
   static void reopen_rollbacks(const replicated_state& of, const entry& e,

@@ -1,5 +1,5 @@
 // A leader's desks when a partition is used as a queue: takes, exclusive consumers, closing,
-// and requests over HTTP.
+// requests over HTTP, and Kafka's groups.
 #include "history.hpp"
 #include "storage/model/request_names.hpp"
 
@@ -313,6 +313,69 @@ TEST_CASE("a borrower speaks for its own delivery alone, and ends with it", "[qu
     c.commit();
   }
   CHECK_FALSE(c.desks().consumers(c.lead().now()).has_joined(bob));
+}
+
+// ---- Kafka's groups
+// ------------------------------------------------------------------------------
+
+using offset_call = offset_request::kind;
+
+/// The outcome is there once the request is committed or refused.
+std::shared_ptr<result<offset_result>> begin_request(counter& c, const offset_request& request) {
+  auto told = std::make_shared<result<offset_result>>(failure{ec::timed_out, {}});
+  c.desks().offsets(c.lead().now()).handle(request, [told](const auto& answer) { *told = answer; });
+  return told;
+}
+
+result<offset_result> answer_of(counter& c, const offset_request& request) {
+  const auto told = begin_request(c, request);
+  c.commit();
+  return *told;
+}
+
+TEST_CASE("a commit with a lower fence has no effect, even if both are under way") {
+  counter c;
+  const auto newer = begin_request(c, {offset_call::commit, "k", {5}, "new", 2});
+  CHECK(answer_of(c, {offset_call::commit, "k", {9}, "old", 1}).error().code == ec::fenced);
+  CHECK(bool{*newer});
+  c.change_leader();
+  CHECK(answer_of(c, {offset_call::commit, "k", {9}, "old", 1}).error().code == ec::fenced);
+  CHECK(*answer_of(c, {offset_call::read, "k"}) == group_position{message_offset{5}, "new", 2});
+}
+
+TEST_CASE("the last member takes a group along only if it has never committed") {
+  counter c;
+  CHECK_FALSE(answer_of(c, {offset_call::attach, "k"})->offset);
+  const bool commits = GENERATE(false, true);
+  if (commits)
+    begin_request(c, {offset_call::commit, "k"});
+  CHECK(bool{answer_of(c, {offset_call::detach, "k"})});
+  CHECK(c.lead().rules().state().groups().has_group("k") == commits);
+}
+
+TEST_CASE("a group has consumers with leases or with offsets, never both") {
+  counter c;
+  REQUIRE(c.publish() == ec::none);
+  REQUIRE(c.join(ann, 1) == ec::none);
+  c.settle(ann, settle_kind::ack, 0);
+  CHECK(answer_of(c, {offset_call::attach, "g"}).error().code == ec::bad_argument);
+  c.lead().leave(ann, leaving::closed);
+  const auto attached = begin_request(c, {offset_call::attach, "g"});
+  CHECK(c.join(bob, 1) == ec::not_allowed);
+  CHECK((*attached)->offset == message_offset{1});
+}
+
+TEST_CASE("a commit does not acknowledge a redriven message, which Fetch leaves out") {
+  counter c;
+  REQUIRE(c.publish() == ec::none);
+  REQUIRE(c.join(ann, 1) == ec::none);
+  c.settle(ann, settle_kind::bury, 0);
+  c.lead().leave(ann, leaving::closed);
+  c.desks().letters(c.lead().now()).redrive("g", {message_offset{0}}, [](const auto&) {});
+  REQUIRE(c.h.work_until([&] { return c.lead().rules().log().next_offset().value == 2; }, 1s));
+  REQUIRE(bool{answer_of(c, {offset_call::attach, "g"})}); // the redrive is not committed yet
+  REQUIRE(bool{answer_of(c, {offset_call::commit, "g", {2}})});
+  CHECK(c.lead().rules().state().groups().unread_below("g", message_offset{2}) == 1);
 }
 
 } // namespace

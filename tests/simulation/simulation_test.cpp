@@ -139,6 +139,9 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
       result, {"batch refused by a full group", "newest message buried", "oldest message dropped"});
   require_seen(result, {"older message of a lower priority passed",
                         "single active consumer served while another waits"});
+  require_seen(result,
+               {"commit backwards", "fetch out of range", "gap in a fetch", "position read back",
+                "record fetched", "sequence out of order", "sequence repeated"});
   require_seen(result, {"checker that does not know",
                         "committed message delivered or buried",
                         "consumer with another filter refused",
@@ -231,6 +234,10 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"contradicts the first decision"};
   case mistake::seek_reopens_rollback: // the store may have freed the message by then
     return {"a rolled-back message is", "is not in the store"};
+  case mistake::takes_any_first_sequence:
+    return {"a batch overtakes one with a lower sequence"};
+  case mistake::reads_position_unchecked:
+    return {"an answered commit is forgotten"};
   default: // a log that is not what was confirmed, a rule that finds it so, or nothing goes on
     return {"committed",         "too few disks",         "another log",
             "this must be true", "does not go out again", "nobody leads"};
