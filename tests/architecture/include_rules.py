@@ -40,20 +40,21 @@ def rooms(*names):
 PARTS = {
     "apps/": None,
     # A room of the rules includes only rooms below it.
-    "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "amqp/", "filter/"),
+    "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "amqp/", "filter/", "kafka/"),
     "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/", "filter/"),
     "actors/rules/replication/": rooms("delivery/", "books/", "alarms/"),
     "actors/rules/access/": rooms("delivery/"),
     "actors/rules/amqp/": RULES,
+    "actors/rules/kafka/": rooms("amqp/names.hpp"),
     "actors/rules/filter/": rooms("amqp/"),
     "actors/rules/books/": rooms("alarms/", "delivery/", "filter/"),
     "actors/rules/alarms/": rooms("delivery/"),
     "actors/rules/delivery/": RULES,
     "actors/rules/links/": RULES,
     "actors/rules/": RULES,
-    "actors/access/": JOBS | STORE | TLS | {"actors/", "config/limits.hpp"},
+    "actors/access/": JOBS | STORE | TLS | {"actors/", "config/limits.hpp", "tls/sha256.hpp"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
-    "actors/": RULES | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
+    "actors/": RULES | {"actors/", "storage/kafka/record_batch.hpp", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "config/": NOUNS,
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/", "net/frontend/protocol.hpp"},
     "net/admin/": MODEL | {"net/client/administration.hpp", "net/client/ask.hpp", "net/client/client.hpp",
@@ -62,7 +63,9 @@ PARTS = {
                                       "actors/", "config/"},
     "net/frontend/protocol.hpp": MODEL,
     "net/frontend/": MODEL | {"net/client/administration.hpp", "net/listening.hpp", "net/wake_signal.hpp",
-                              "net/watch_for_silence.hpp", "tls/", "actors/", "config/"},
+                              "net/watch_for_silence.hpp", "storage/kafka/record_batch.hpp", "tls/", "actors/", "config/"},
+    "net/kafka/": STORE | {"net/frontend/", "tls/", "actors/rules/kafka/", "actors/figures/connection_registry.hpp",
+                           "actors/figures/edge_counters.hpp", "actors/figures/kafka_metrics.hpp"},
     "net/amqp/": STORE | {"net/frontend/", "tls/", "actors/limit_gauge.hpp", "actors/coordination/cluster_records.hpp",
                           "actors/coordination/known_topics.hpp", "actors/figures/edge_counters.hpp",
                           "actors/figures/amqp_metrics.hpp", "actors/peer_board.hpp", "actors/rules/"},
@@ -78,6 +81,7 @@ PARTS = {
     "net/plain_words.hpp": set(),
     "net/wake_signal.hpp": set(),
     "net/watch_for_silence.hpp": set(),
+    "storage/kafka/": NOUNS | {"storage/format.capnp.h"},
     "storage/model/": {"storage/format.capnp.h"},
     "storage/": {"storage/"},
     "tests/": None,
@@ -93,12 +97,13 @@ LIBRARIES = {
     "libpqxx": (r"pqxx/|libpq-fe\.h$", r"net/ends/postgresql(_connection|_values)?\.[ch]pp$|examples/|tests/"),
     "OpenSSL": (r"openssl/", r"tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
     "SQLite": (r"sqlite3\.h$", r"net/ends/sqlite(_statements)?\.[ch]pp$|examples/|tests/"),
+    "zlib, LZ4 or Snappy": (r"(zlib|lz4.*|snappy.*)\.h$", r"storage/kafka/.*\.cpp$|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
     "zstd": (r"zstd.*\.h$", r"storage/.*\.cpp$|tests/"),
 }
 
 # The folders of each protocol. None includes another's, whatever PARTS allows.
-PROTOCOLS = [("net/rpc/",), ("net/amqp/",), ("net/api/", "net/http/")]
+PROTOCOLS = [("net/rpc/",), ("net/amqp/",), ("net/kafka/",), ("net/api/", "net/http/")]
 # Below net/, only the frontend talks to actors.
 BESIDE_FRONTEND = re.compile(r"net/(?!frontend/)")
 ACTOR_HEADERS = re.compile(r"actors/(messages|context)\b")

@@ -1,0 +1,81 @@
+// The error codes of Kafka's protocol, and which of them stands for each of Waybill's.
+#pragma once
+
+#include "storage/model/error.hpp"
+
+namespace waybill::kafka {
+
+enum class error : std::int16_t {
+  unknown_server_error = -1,
+  none = 0,
+  offset_out_of_range = 1,
+  corrupt_message = 2,
+  unknown_topic_or_partition = 3,
+  leader_not_available = 5,
+  not_leader_or_follower = 6,
+  request_timed_out = 7,
+  message_too_large = 10,
+  offset_metadata_too_large = 12,
+  coordinator_load_in_progress = 14,
+  coordinator_not_available = 15,
+  not_coordinator = 16,
+  invalid_topic = 17,
+  not_enough_replicas = 19,
+  invalid_required_acks = 21,
+  illegal_generation = 22,
+  inconsistent_group_protocol = 23,
+  invalid_group_id = 24,
+  unknown_member_id = 25,
+  invalid_session_timeout = 26,
+  rebalance_in_progress = 27,
+  invalid_commit_offset_size = 28,
+  topic_authorization_failed = 29,
+  group_authorization_failed = 30,
+  cluster_authorization_failed = 31,
+  unsupported_sasl_mechanism = 33,
+  illegal_sasl_state = 34,
+  unsupported_version = 35,
+  topic_already_exists = 36,
+  invalid_partitions = 37,
+  invalid_replication_factor = 38,
+  invalid_replica_assignment = 39,
+  invalid_config = 40,
+  invalid_request = 42,
+  unsupported_for_message_format = 43,
+  policy_violation = 44,
+  out_of_order_sequence_number = 45,
+  invalid_producer_epoch = 47,
+  transactional_id_authorization_failed = 53,
+  storage_error = 56,
+  sasl_authentication_failed = 58,
+  non_empty_group = 68,
+  group_id_not_found = 69,
+  fetch_session_id_not_found = 70,
+  member_id_required = 79,
+  group_max_size_reached = 81,
+  fenced_instance_id = 82,
+  group_subscribed_to_topic = 86,
+  invalid_record = 87,
+  unstable_offset_commit = 88,
+  unknown_topic_id = 100,
+  unsupported_endpoint_type = 115
+};
+
+/// The result for one topic, partition or resource of a request.
+struct status {
+  error code = error::none;
+  std::string message{};
+
+  [[nodiscard]] bool is_ok() const { return code == error::none; }
+};
+
+/// For a call about a topic.
+[[nodiscard]] error error_of(ec code);
+/// For Fetch and ListOffsets: whatever a retry can help with makes the client look for the leader.
+[[nodiscard]] error read_error_of(ec code);
+/// For Produce: a code that means "not stored" only where that is certain.
+[[nodiscard]] error produce_error_of(ec code);
+/// By `error_of`.
+[[nodiscard]] status status_of(const failure& why);
+
+} // namespace waybill::kafka

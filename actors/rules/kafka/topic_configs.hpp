@@ -1,0 +1,47 @@
+// Kafka's topic settings: which are valid, what they mean for Waybill's retention, and how a topic
+// is described. Source: docs/kafka.md.
+#pragma once
+
+#include "actors/rules/kafka/errors.hpp"
+#include "config/limits.hpp"
+#include "storage/model/records.hpp"
+
+#include <span>
+
+namespace waybill::kafka {
+
+using config_map = std::map<std::string, std::string>;
+
+inline constexpr milliseconds keep_for_ever = std::chrono::days{100 * 365};
+
+struct config_change {
+  /// Numbers are on the wire. The last two are for lists with commas.
+  enum class operation : std::int8_t { set, remove, append, subtract };
+  std::string_view name{};
+  operation what = operation::set;
+  std::optional<std::string_view> value{}; ///< setting none removes
+};
+
+/// After a failure `configs` may be half changed.
+[[nodiscard]] status apply_changes(config_map& configs, std::span<const config_change> changes);
+/// @pre here and below, `configs` has passed `apply_changes`
+[[nodiscard]] retention_settings retention_of(const config_map& configs,
+                                              const kafka_limits& defaults);
+/// Whether the cleanup policy is compaction alone, so that retention deletes nothing.
+[[nodiscard]] bool is_kept_whole(const config_map& configs);
+/// 0: not set.
+[[nodiscard]] std::uint32_t min_in_sync_of(const config_map& configs);
+
+struct described_config {
+  /// Numbers are on the wire.
+  enum class origin : std::int8_t { topic = 1, node = 4, by_default = 5 };
+  std::string name, value;
+  origin source = origin::by_default;
+};
+/// What is in effect goes before what was set: other protocols change a topic's retention too.
+[[nodiscard]] std::vector<described_config> describe_topic_configs(const config_map& configs,
+                                                                   retention_settings retention,
+                                                                   std::uint32_t min_in_sync,
+                                                                   const limits& bounds);
+
+} // namespace waybill::kafka
