@@ -7,6 +7,6 @@ waybill_units(waybill_limits HOT patterns "^placement")
 
 add_library(waybill_config STATIC
   command_line.cpp config_file.cpp options.cpp values.cpp
-  advertised.cpp environment.cpp)
+  advertised.cpp environment.cpp gateway_options.cpp)
 target_link_libraries(waybill_config PUBLIC waybill_limits)
 waybill_units(waybill_config)

@@ -51,5 +51,6 @@ using enum limit_alarm;
 void add_net(keys& to);
 void add_http(keys& to);
 void add_amqp(keys& to);
+void add_kafka(keys& to);
 
 } // namespace waybill::limit_table

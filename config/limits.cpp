@@ -34,7 +34,8 @@ void add_memory(keys& to) {
       "memory.bytes-max", "bytes", {0, std::uint64_t{1} << 50},
       "Total memory for the node's caches and buffers; 0 is half of the cgroup limit, or of the "
       "machine's memory.",
-      "Publishers are throttled: AMQP connections are blocked, and other publishes are refused "
+      "Publishers are throttled: AMQP and Kafka connections are blocked, and other publishes are "
+      "refused "
       "with overloaded and can be retried.",
       limit_alarm::memory));
 }
@@ -400,6 +401,7 @@ keys make_keys() {
   add_users(all);
   add_http(all);
   add_amqp(all);
+  add_kafka(all);
   add_memory(all);
   add_storage_sizes(all);
   add_storage_flow(all);

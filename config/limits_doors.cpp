@@ -106,4 +106,51 @@ void add_amqp(keys& to) {
       "The message becomes a dead letter.", none));
 }
 
+void add_kafka(keys& to) {
+  constexpr auto g = &limits::kafka;
+  using m = kafka_limits;
+  constexpr auto century = 36'500 * day;
+  to.push_back(count<g, &m::partitions>(
+      "kafka.partitions", "partitions", {1, 10'000},
+      "Partitions of a topic that a Kafka client creates without giving their number.",
+      "Further members of a group get no partition of the topic.", none));
+  to.push_back(span<g, &m::keep>(
+      "kafka.keep", milliseconds{0}, century,
+      "How long a topic that a Kafka client creates without retention.ms keeps records for replay.",
+      "Older records are deleted once every group has read them.", none));
+  to.push_back(span<g, &m::retain_age>("kafka.retain-age", milliseconds{0}, century,
+                                       "Maximum age of the records of a topic that a Kafka client "
+                                       "creates without retention.ms; 0 disables it.",
+                                       "Older records are deleted, read or not, as in Kafka.",
+                                       none));
+  to.push_back(span<g, &m::group_expiry>(
+      "kafka.group-expiry", milliseconds{0}, century,
+      "How long a Kafka group may have no members and no commits; 0 disables it.",
+      "The group is deleted with its offsets.", none));
+  to.push_back(span<g, &m::rebalance_delay>(
+      "kafka.rebalance-delay", milliseconds{0}, minute,
+      "How long the first member of an empty Kafka group waits for further members.",
+      "The partitions are assigned to those that have joined.", none));
+  to.push_back(count<g, &m::request_bytes_max>(
+      "kafka.request-bytes-max", "bytes", {16 * kib, gib}, "Maximum size of one request.",
+      "The connection is closed, and the log says why.", answered));
+  to.push_back(count<g, &m::batch_records_max>(
+      "kafka.batch-records-max", "records", {1, 1'000'000},
+      "Maximum records per batch; net.batch-bytes-max limits its size after conversion.",
+      "The batch is refused with MESSAGE_TOO_LARGE.", answered));
+  to.push_back(count<g, &m::fetch_bytes_max>(
+      "kafka.fetch-bytes-max", "bytes", {kib, gib},
+      "Maximum size of the records of one fetch; the first record is always returned.",
+      "The next fetch returns the rest.", none));
+  to.push_back(span<g, &m::fetch_wait_max>("kafka.fetch-wait-max", milliseconds{1}, 10 * minute,
+                                           "Maximum time that one fetch waits for records.",
+                                           "The fetch returns what there is.", none));
+  to.push_back(count<g, &m::members_max>(
+      "kafka.members-max", "members", {1, 100'000}, "Maximum members per Kafka group.",
+      "Further members are refused with GROUP_MAX_SIZE_REACHED.", answered));
+  to.push_back(count<g, &m::groups_max>(
+      "kafka.groups-max", "groups", {1, 1'000'000}, "Maximum number of Kafka groups.",
+      "Further groups are refused with POLICY_VIOLATION.", answered));
+}
+
 } // namespace waybill::limit_table

@@ -124,4 +124,7 @@ option advertise(std::string_view key, std::string_view says, Place place) {
       place, [](const std::string& text) { return text.empty() || parse_advertised(text); });
 }
 
+void add_amqp(std::vector<option>& to);
+void add_kafka(std::vector<option>& to);
+
 } // namespace waybill::option_kinds

@@ -325,41 +325,6 @@ void add_http(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.http.bodies; }));
 }
 
-void add_amqp(std::vector<option>& to) {
-  to.push_back(optional_listen(
-      "amqp.listen", "Address for AMQP 0-9-1 clients, usually on port 5672; empty disables it.",
-      [](auto& in) -> auto& { return in.amqp.listen; }));
-  to.push_back(advertise(
-      "amqp.advertise",
-      "The address that the log gives for amqp.listen; empty: as for http.advertise.",
-      [](auto& in) -> auto& { return in.amqp.advertise; }));
-  to.push_back(optional_listen(
-      "amqp.tls-listen", "Address for AMQP over TLS only, usually on port 5671; empty disables it.",
-      [](auto& in) -> auto& { return in.amqp.tls_listen; }));
-  to.push_back(advertise(
-      "amqp.tls-advertise", "The same for amqp.tls-listen.",
-      [](auto& in) -> auto& { return in.amqp.tls_advertise; }));
-  to.push_back(placing(
-      "amqp.product", "a string of 1 to 128 bytes",
-      "The product name reported to AMQP clients, for programs that require RabbitMQ.",
-      [](auto& in) -> auto& { return in.amqp.product; },
-      [](const std::string& text) { return !text.empty() && text.size() <= 128; }));
-  to.push_back(toggle(
-      "amqp.nack-counts",
-      "Whether basic.nack with requeue counts an attempt, as basic.reject does.",
-      [](auto& in) -> auto& { return in.amqp.nack_counts; }));
-  to.push_back(toggle(
-      "amqp.keep-expired",
-      "Whether expired messages are kept as dead letters in a queue without a dead-letter "
-      "exchange.",
-      [](auto& in) -> auto& { return in.amqp.keep_expired; }));
-  to.push_back(toggle(
-      "amqp.exclusive-in-memory",
-      "Whether direct reply-to and exclusive queues without dead letters use only this node's "
-      "memory.",
-      [](auto& in) -> auto& { return in.amqp.exclusive_in_memory; }));
-}
-
 std::vector<option> make_options() {
   std::vector<option> all;
   all.push_back(node_id());
@@ -414,6 +379,8 @@ std::vector<option> make_options() {
       add_http(all); // before the limits of its group
     if (limit.key == "amqp.channels-max")
       add_amqp(all);
+    if (limit.key == "kafka.partitions")
+      add_kafka(all);
     all.push_back(from_limit(limit));
   }
   add_extension_places(all); // behind the limits of their group, which is the last
@@ -436,6 +403,8 @@ std::optional<client_door> door_to_others(const node_settings& of) {
     return client_door{"amqp.listen", *of.amqp.listen};
   if (of.amqp.tls_listen && !of.amqp.tls_listen->is_loopback())
     return client_door{"amqp.tls-listen", *of.amqp.tls_listen};
+  if (of.kafka.listen && !of.kafka.listen->is_loopback())
+    return client_door{"kafka.listen", *of.kafka.listen};
   return std::nullopt;
 }
 

@@ -97,11 +97,16 @@ struct node_settings {
     std::string advertise{}, tls_advertise{};
     bool exclusive_in_memory = true;
   } amqp{};
+  struct {
+    std::optional<listen_address> listen{}; ///< none: Kafka's clients are not served
+    std::string advertise{};
+    bool auto_create = true;
+  } kafka{};
 };
 
 /// A key that says where clients connect, and its address.
 using client_door = std::pair<std::string_view, listen_address>;
-/// The first of `net.listen`, `amqp.listen` and `amqp.tls-listen` that other machines can reach.
+/// The first listener for native, AMQP or Kafka clients that other machines can reach.
 [[nodiscard]] std::optional<client_door> door_to_others(const node_settings& of);
 
 /// `HOST:PORT` each, with commas between. Nothing when the text is no such list.

@@ -103,8 +103,9 @@ cluster_picture summary_table::draw(const topic_list& topics, const node_list& n
 }
 
 pictured_topic summary_table::draw(const topic_ptr& topic, const moment& asked) {
-  pictured_topic made{std::make_shared<const topic_label>(topic_label{
-      topic->name, topic->id, topic->created, topic->retention, topic->confirms, topic->replicas})};
+  pictured_topic made{std::make_shared<const topic_label>(
+      topic_label{topic->name, topic->id, topic->created, topic->retention, topic->confirms,
+                  topic->replicas, topic->kafka})};
   for (std::uint32_t number = 0; number < topic->partitions.size(); ++number) {
     const auto& [report, late] = made.partitions.emplace_back(draw(*topic, number, asked));
     made.in += report->in;

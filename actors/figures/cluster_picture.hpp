@@ -45,6 +45,7 @@ struct topic_label {
   retention_settings retention;
   durability confirms = durability::replicated;
   std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
+  kafka_topic_options kafka{};
 };
 
 struct pictured_topic {

@@ -31,7 +31,26 @@ std::vector<consumer_info> connection_registry::consumers() const {
       all.push_back(consumer);
       all.back().connection = each.info;
     }
+  for (const auto& [group, each] : members_)
+    all.insert(all.end(), each.listed.begin(), each.listed.end());
   return all;
+}
+
+void connection_registry::set_members(const std::string& group, group_members members) {
+  const std::lock_guard lock{guard_};
+  if (members.counts.empty())
+    members_.erase(group);
+  else
+    members_[group] = std::move(members);
+}
+
+std::uint32_t connection_registry::member_count(const std::string& topic,
+                                                const std::string& group) const {
+  const std::lock_guard lock{guard_};
+  const auto found = members_.find(group);
+  if (found == members_.end() || !found->second.counts.contains(topic))
+    return 0;
+  return found->second.counts.at(topic);
 }
 
 std::uint64_t connection_registry::size() const {

@@ -11,6 +11,12 @@
 
 namespace waybill {
 
+/// The members of one of Kafka's groups. They have no subscriptions at the leaders.
+struct group_members {
+  std::map<std::string, std::uint32_t> counts{}; ///< by topic; every node has them
+  std::vector<consumer_info> listed{};           ///< only on the group's coordinator
+};
+
 /// Any thread.
 class connection_registry {
 public:
@@ -18,6 +24,10 @@ public:
   /// One for each subscription, without what only the leaders know.
   [[nodiscard]] std::vector<consumer_info> consumers() const;
   [[nodiscard]] std::uint64_t size() const;
+
+  void set_members(const std::string& group, group_members members);
+  [[nodiscard]] std::uint32_t member_count(const std::string& topic,
+                                           const std::string& group) const;
 
 private:
   friend class registered_connection;
@@ -27,6 +37,7 @@ private:
   };
   mutable std::mutex guard_;
   std::map<std::uint64_t, entry> entries_;
+  std::map<std::string, group_members> members_;
   std::uint64_t last_id_ = 0;
 };
 

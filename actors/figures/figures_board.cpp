@@ -4,6 +4,7 @@
 #include "actors/figures/amqp_metrics.hpp"
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/edge_counters.hpp"
+#include "actors/figures/kafka_metrics.hpp"
 #include "actors/rules/books/ledger.hpp"
 #include "storage/model/memory_pool.hpp"
 
@@ -23,7 +24,8 @@ wall_time now() {
 
 figures_board::figures_board()
     : memory{std::make_shared<node_memory>()}, edges{std::make_shared<edge_counters>()},
-      clients{std::make_shared<connection_registry>()}, amqp{std::make_shared<amqp_metrics>()} {}
+      clients{std::make_shared<connection_registry>()}, amqp{std::make_shared<amqp_metrics>()},
+      kafka{std::make_shared<kafka_metrics>()} {}
 
 void figures_board::confirmed(std::string_view topic, std::uint32_t partition, message_offset first,
                               microseconds took) {

@@ -25,6 +25,7 @@ namespace waybill {
 
 // Only declared, because this header is installed and theirs are not.
 struct amqp_metrics;
+struct kafka_metrics;
 class connection_registry;
 class edge_counters;
 struct node_memory;
@@ -131,6 +132,7 @@ public:
   const std::shared_ptr<edge_counters> edges;
   const std::shared_ptr<connection_registry> clients;
   const std::shared_ptr<amqp_metrics> amqp;
+  const std::shared_ptr<kafka_metrics> kafka;
 
   /// A batch was confirmed to its producer, `took` after it came. `first`: its first message.
   void confirmed(std::string_view topic, std::uint32_t partition, message_offset first,

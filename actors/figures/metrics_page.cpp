@@ -3,6 +3,7 @@
 
 #include "actors/figures/amqp_metrics.hpp"
 #include "actors/figures/edge_counters.hpp"
+#include "actors/figures/kafka_metrics.hpp"
 #include "actors/figures/topic_sums.hpp"
 #include "storage/model/memory_pool.hpp"
 
@@ -37,6 +38,7 @@ public:
     edges();
     clients();
     amqp_gateway();
+    kafka_gateway();
     memory();
     limits_used();
     http();
@@ -366,6 +368,25 @@ private:
         to_.add(label("code", std::to_string(code)), times);
   }
 
+  void kafka_gateway() {
+    const auto& of = *board_.kafka;
+    one("waybill_kafka_connections", gauge, "Open Kafka connections.", of.connections.load());
+    one("waybill_kafka_requests", counter, "Requests of Kafka clients.", of.requests.load());
+    one("waybill_kafka_bad_requests", counter,
+        "Malformed, unsupported or oversized requests, which closed their connections.",
+        of.bad_requests.load());
+    one("waybill_kafka_produced", counter, "Records confirmed to Kafka clients.",
+        of.produced.load());
+    one("waybill_kafka_fetched", counter, "Records sent to Kafka clients.", of.fetched.load());
+    to_.begin("waybill_kafka_produce_errors", counter,
+              "Batches that were not confirmed, by Kafka's error code.");
+    for (int code = -1; const auto& each : of.produce_errors) {
+      if (const std::uint64_t times = each)
+        to_.add(label("code", std::to_string(code)), times);
+      ++code;
+    }
+  }
+
   void memory() {
     const auto& all = *board_.memory;
     const std::array<std::pair<std::string_view, const memory_pool*>, 7> pools{
@@ -389,7 +410,7 @@ private:
     for (const auto& [name, pool] : pools)
       to_.add(label("pool", name), pool->denials);
     one("waybill_connections_blocked", gauge,
-        "AMQP connections that are blocked until there is memory to publish.",
+        "AMQP and Kafka connections that are blocked until there is memory to publish.",
         all.blocked_connections.load());
   }
 

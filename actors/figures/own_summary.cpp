@@ -15,7 +15,7 @@ constexpr milliseconds figures_age_max{1'000};
 
 /// A leader also tells its figures after an event that has changed none of them.
 bool is_same_view(const partition_view& a, const partition_view& b) {
-  const auto members = [](const group_view& each) { return tie_members<18>(each); };
+  const auto members = [](const group_view& each) { return tie_members<19>(each); };
   const auto rest = [](const partition_view& v) {
     return std::tie(v.state, v.detail, v.leading, v.first, v.next, v.commit, v.held, v.in_sync,
                     v.replicas, v.min_in_sync, v.longest_wait, v.transactions);

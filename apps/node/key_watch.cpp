@@ -28,8 +28,8 @@ bool faces_other_machines(const node_settings& of) {
 /// All names by which a client may dial this machine, as far as the machine knows them.
 std::vector<std::string> own_names(const node_settings& of) {
   std::set<std::string> further{"localhost", of.net.listen.host};
-  for (const auto& each :
-       {of.net.advertise, of.http.advertise, of.amqp.advertise, of.amqp.tls_advertise})
+  for (const auto& each : {of.net.advertise, of.http.advertise, of.amqp.advertise,
+                           of.amqp.tls_advertise, of.kafka.advertise})
     if (const auto address = parse_advertised(each))
       further.insert(address->host);
   std::array<char, NI_MAXHOST> text{};

@@ -15,6 +15,7 @@
 #include "net/amqp/gateway.hpp"
 #include "net/frontend/custom_protocol.hpp"
 #include "net/frontend/request_dispatcher.hpp"
+#include "net/kafka/gateway.hpp"
 #include "net/rpc/protocol.hpp"
 #include "storage/store.hpp"
 #include "tls/keys.hpp"
@@ -72,6 +73,19 @@ node_label label_of(const node_settings& from, std::optional<listen_address> htt
     http = advertised_to_clients(from, *http, from.http.advertise);
   const auto version = version_text();
   return {version.substr(version.find(' ') + 1), http ? to_string(*http) : "", from.node.data_dir};
+}
+
+/// @pre `kafka.listen` is set
+kafka::gateway_options kafka_options_of(const node_settings& from) {
+  auto bound = *from.kafka.listen;
+  if (bound.host == "0.0.0.0" || bound.host == "::")
+    bound.host = "*";
+  auto told = advertised_to_clients(from, bound, from.kafka.advertise);
+  if (bound.host == "*" && from.coordinator.servers.empty() && from.kafka.advertise.empty() &&
+      from.net.advertise.empty())
+    told.host.clear();
+  return {to_string(*from.kafka.listen), told.host, told.port, from.node.rack,
+          from.kafka.auto_create};
 }
 
 /// The actors that a node cannot serve without. The storage readers are left out: a long walk of
@@ -259,6 +273,8 @@ struct node::impl {
         amqp::make_protocol(
             {asked.product, asked.nack_counts, asked.keep_expired, asked.exclusive_in_memory},
             amqp)};
+    if (settings.kafka.listen)
+      all.push_back(kafka::make_protocol(kafka_options_of(settings)));
     for (const auto& each : options.protocols)
       all.push_back(frontend::custom_protocol(each));
     return all;

@@ -23,6 +23,8 @@ std::string_view group_title(std::string_view group) {
     return "the console, its API, health and metrics";
   if (group == "amqp")
     return "AMQP 0-9-1 clients";
+  if (group == "kafka")
+    return "Kafka clients";
   if (group == "memory")
     return "the total limit for caches and buffers";
   if (group == "storage")

@@ -8,4 +8,4 @@ target_link_libraries(waybilld PRIVATE waybill_node waybill_admin waybill_servic
 waybill_cold(waybilld std)
 waybill_link_hot_first(waybilld waybill_nouns waybill_rules waybill_storage waybill_figures waybill_actors
                        waybill_node_config waybill_limits waybill_frontend waybill_rpc waybill_loop waybill_tls waybill_amqp_rules waybill_amqp
-                       waybill_http waybill_api waybill_admin waybill_client)
+                       waybill_http waybill_api waybill_admin waybill_client waybill_kafka_records waybill_kafka_rules waybill_kafka)

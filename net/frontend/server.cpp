@@ -180,6 +180,8 @@ struct server::impl {
           bindings.pop_back(); // another process may own that path
           return bound;
         }
+        if (protocols[index].bound)
+          protocols[index].bound(bindings.back().port);
       }
     return {};
   }

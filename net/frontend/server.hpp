@@ -11,6 +11,8 @@ struct protocol_entry {
   /// the opposite order, so the first may hold what all share.
   std::function<std::unique_ptr<protocol>(loop&)> make;
   std::vector<listener> listeners{};
+  /// Gets the port of each listener, before `make` is called. May be empty.
+  std::function<void(std::uint16_t)> bound{};
 };
 
 struct server_options {

@@ -13,8 +13,9 @@
 
 namespace waybill {
 
-enum class edge_protocol : std::uint8_t { native, amqp, http };
-inline constexpr std::array<std::string_view, 3> edge_protocol_names{"native", "amqp", "http"};
+enum class edge_protocol : std::uint8_t { native, amqp, http, kafka };
+inline constexpr std::array<std::string_view, 4> edge_protocol_names{"native", "amqp", "http",
+                                                                     "kafka"};
 
 /// One gateway's messages. No term is derived from the others, and they must add up:
 ///   confirmed + fanout + unconfirmed = stored + unroutable + returned + queue_deleted

@@ -111,6 +111,8 @@ std::string another(const option& key) {
       {"amqp.listen", "127.0.0.1:5672"},
       {"amqp.tls-listen", "127.0.0.1:5671"},
       {"amqp.product", "RabbitMQ"},
+      {"kafka.listen", "127.0.0.1:9092"},
+      {"kafka.advertise", "10.0.0.1:19092"},
       {"scheduler.policy", "stealing"},
       {"extensions.alarm-sinks", "own"},
       {"extensions.interceptors", "a*=own"},

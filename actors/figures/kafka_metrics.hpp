@@ -1,0 +1,21 @@
+// What a node's Kafka gateway counts for the metrics page. Source: docs/monitoring.md.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+
+namespace waybill {
+
+/// Any thread.
+struct kafka_metrics {
+  using count = std::atomic<std::uint64_t>;
+
+  count connections{0};
+  count requests{0}, bad_requests{0};
+  count produced{0}, fetched{0}; ///< records
+  /// Batches, by Kafka's error code plus 1.
+  std::array<count, 128> produce_errors{};
+};
+
+} // namespace waybill

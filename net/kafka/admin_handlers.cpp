@@ -1,0 +1,367 @@
+// Metadata, DescribeCluster, and the requests about topics and their settings.
+#include "net/kafka/handlers.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+/// By one request. The client is told to ask again for the others.
+constexpr std::size_t auto_created_topics_max = 64;
+
+struct replica_counts {
+  std::uint32_t replicas, min_in_sync;
+};
+
+/// A client may ask for more, and gets no fewer.
+replica_counts default_replicas(const exchange& call) {
+  return call.client.node().context->cluster.is_clustered ? replica_counts{3, 2}
+                                                          : replica_counts{1, 1};
+}
+
+bool is_open_topic(const resource& which) {
+  return which.type == resource_type::topic && which.outcome.is_ok();
+}
+
+/// No call here is about one partition, so none tells the client to find another leader.
+status admin_status(const client_answer& answer) {
+  const auto* const why = frontend::failure_in(answer);
+  if (!why)
+    return {};
+  if (why->code == ec::bad_argument)
+    return {error::invalid_config, why->detail};
+  return retry_can_help(why->code) ? status{error::request_timed_out, why->detail}
+                                   : status_of(*why);
+}
+
+std::function<void(client_answer&)> status_receiver(resource& into) {
+  return [&into](client_answer& answer) { into.outcome = admin_status(answer); };
+}
+
+frontend::task<> refuse_ungranted(exchange& call, admin_message& message, need::kind what) {
+  std::vector<need> needs;
+  for (const auto& each : message.resources)
+    if (is_open_topic(each))
+      needs.push_back({what, each.name});
+  co_await refresh_grants(call.client, needs);
+  for (auto& each : message.resources)
+    if (const need needed{what, each.name}; is_open_topic(each) && !call.client.may(needed))
+      each.outcome = status_of(not_granted(call.client.who().user, needed));
+}
+
+frontend::task<> resolve_topic_ids(exchange& call, admin_message& message) {
+  if (std::ranges::none_of(message.resources, &resource::has_only_id))
+    co_return;
+  call_batch calls{call.client};
+  calls.add(list_leaders_call{}, [&message](client_answer& answer) {
+    names_by_id names;
+    if (const auto* const all = std::get_if<topic_list>(&answer))
+      for (const auto& each : *all)
+        names[each->id] = each->name;
+    for (auto& each : message.resources) {
+      if (!each.has_only_id())
+        continue;
+      if (const auto found = names.find(topic_id_of(each.id)); found != names.end())
+        each.name = found->second;
+      else
+        each.outcome =
+            frontend::failure_in(answer) ? admin_status(answer) : status{error::unknown_topic_id};
+    }
+  });
+  co_await calls.run();
+}
+
+/// @param views gets one for each resource; null: it has failed, or is no topic
+frontend::task<> look_up_topics(exchange& call, admin_message& message, topic_list& views) {
+  views.resize(message.resources.size());
+  call_batch calls{call.client};
+  for (std::size_t i = 0; i < views.size(); ++i)
+    if (auto& each = message.resources[i]; is_open_topic(each) && !views[i])
+      calls.add(find_leaders_call{each.name}, [&each, &view = views[i]](client_answer& answer) {
+        each.outcome = admin_status(answer);
+        if (each.outcome.is_ok()) {
+          view = std::get<topic_ptr>(answer);
+          each.id = uuid_of(view->id);
+        }
+      });
+  co_await calls.run();
+}
+
+cluster_metadata cluster_seen_by(const exchange& call) {
+  cluster_metadata cluster{call.gateway.brokers.cluster_id(), call.gateway.brokers.live(),
+                           operations::describe | operations::idempotent_write |
+                               (call.client.administers() ? operations::manage_cluster : 0)};
+  for (auto& each : cluster.brokers)
+    if (each.host.empty())
+      each.host = call.asked.dialled_host;
+  return cluster;
+}
+
+std::int32_t topic_operations(const frontend::client_context& client, const std::string& topic) {
+  return operations::describe | (client.may(need{need::kind::read, topic}) ? operations::read : 0) |
+         (client.may(need{need::kind::publish, topic}) ? operations::write : 0) |
+         (client.may(need{need::kind::manage, topic}) ? operations::manage_topic : 0);
+}
+
+// ---- Creating -----------------------------------------------------------------------------------
+
+status check_counts(const exchange& call, const resource& topic) {
+  const auto most = call.client.node().bounds().partitions.partitions_max;
+  if (topic.partition_count != -1 &&
+      (topic.partition_count < 1 || std::cmp_greater(topic.partition_count, most)))
+    return {error::invalid_partitions,
+            "a topic has 1 to " + std::to_string(most) + " partitions (partitions.partitions-max)"};
+  const auto nodes =
+      std::max<std::size_t>(call.gateway.brokers.node_count(), default_replicas(call).replicas);
+  if (topic.replica_count != -1 &&
+      (topic.replica_count < 1 || std::cmp_greater(topic.replica_count, nodes)))
+    return {error::invalid_replication_factor,
+            "the replication factor must be -1, or from 1 to the number of nodes (" +
+                std::to_string(nodes) + ")"};
+  return {};
+}
+
+/// Gives `topic` its outcome, and the counts and settings that it would have.
+create_topic_call plan_topic(const exchange& call, resource& topic) {
+  const auto& bounds = call.client.node().bounds();
+  config_map configs;
+  topic.outcome = check_counts(call, topic);
+  if (topic.outcome.is_ok())
+    topic.outcome = apply_changes(configs, topic.changes);
+  if (!topic.outcome.is_ok())
+    return {};
+  const auto least = default_replicas(call);
+  const auto retention = retention_of(configs, bounds.kafka);
+  if (topic.partition_count == -1)
+    topic.partition_count = static_cast<std::int32_t>(bounds.kafka.partitions);
+  topic.replica_count = std::max(topic.replica_count, static_cast<std::int16_t>(least.replicas));
+  const auto min_in_sync = std::max(min_in_sync_of(configs), least.min_in_sync);
+  if (std::cmp_greater(min_in_sync, topic.replica_count))
+    topic.outcome = {error::invalid_config, "min.insync.replicas exceeds the replication factor"};
+  else
+    topic.configs = describe_topic_configs(configs, retention, min_in_sync, bounds);
+  return {topic.name,
+          {.partitions = static_cast<std::uint32_t>(topic.partition_count),
+           .replicas = static_cast<std::uint32_t>(topic.replica_count),
+           .min_in_sync = min_in_sync,
+           .retention = {retention.keep, retention.age, retention.bytes},
+           .kafka = {.partitioner = key_partitioner::murmur2, .configs = std::move(configs)}}};
+}
+
+/// The refusal says so if the node has replicas of topics that the coordinator has lost.
+bool may_await_adoption(const resource& unknown) {
+  return unknown.outcome.message.find("waybill cluster adopt") != std::string::npos;
+}
+
+frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
+  auto& client = call.client;
+  call_batch calls{client};
+  std::size_t created = 0;
+  for (auto& each : message.resources) {
+    if (each.outcome.code != error::unknown_topic_or_partition ||
+        !client.may(need{need::kind::manage, each.name}))
+      continue;
+    const bool may_be_lost = may_await_adoption(each); // an empty topic would take its name
+    if (may_be_lost)
+      client.node().log_refusal(client.address(), each.outcome.message);
+    // Waiting for the coordinator would hold up the connection's other requests.
+    if (may_be_lost || !client.node().context->coordinator_up ||
+        ++created > auto_created_topics_max) {
+      each.outcome.code = error::leader_not_available;
+      continue;
+    }
+    calls.add(plan_topic(call, each), [&each, &client](client_answer& answer) {
+      const auto* const why = frontend::failure_in(answer);
+      if (why && (why->code == ec::topic_exists || retry_can_help(why->code)))
+        each.outcome.code = error::leader_not_available;
+      else if (why)
+        client.node().log_refusal(client.address(),
+                                  "topic \"" + each.name + "\" cannot be created: " + why->detail);
+    });
+  }
+  co_await calls.run();
+}
+
+// ---- Settings -----------------------------------------------------------------------------------
+
+void describe_node_configs(const exchange& call, resource& into) {
+  if (into.name.empty()) // the cluster's dynamic defaults: there are none
+    return;
+  if (std::ranges::none_of(call.gateway.brokers.live(), [&into](const broker& each) {
+        return std::to_string(each.id) == into.name;
+      })) {
+    into.outcome = {error::invalid_request, "no live broker has this id"};
+    return;
+  }
+  const auto& bounds = call.client.node().bounds();
+  const auto add = [&into](const char* name, std::string value) {
+    into.configs.push_back({name, std::move(value), described_config::origin::node});
+  };
+  add("auto.create.topics.enable", call.gateway.options.auto_create ? "true" : "false");
+  add("broker.id", into.name);
+  add("default.replication.factor", std::to_string(default_replicas(call).replicas));
+  add("delete.topic.enable", "true");
+  add("log.retention.ms",
+      std::to_string(
+          std::max(retention_of({}, bounds.kafka).keep, bounds.kafka.retain_age).count()));
+  add("message.max.bytes", std::to_string(bounds.net.message_bytes_max));
+  add("min.insync.replicas", std::to_string(default_replicas(call).min_in_sync));
+  add("num.partitions", std::to_string(bounds.kafka.partitions));
+}
+
+/// Gives `topic` its outcome. Retention that the request does not touch stays as it is.
+topic_update plan_alteration(const topic_view& now, alteration how, const kafka_limits& defaults,
+                             resource& topic) {
+  const auto& before = now.kafka.configs;
+  auto after = how == alteration::incremental ? before : config_map{};
+  topic.outcome = apply_changes(after, topic.changes);
+  if (topic.outcome.is_ok() && min_in_sync_of(after) > now.min_in_sync)
+    topic.outcome = {error::invalid_config, "min.insync.replicas is fixed when a topic is created"};
+  topic_update update;
+  if (!topic.outcome.is_ok())
+    return update;
+  for (const auto& [name, value] : before)
+    if (!after.contains(name))
+      update.kafka_configs[name] = std::nullopt;
+  for (const auto& each : topic.changes)
+    if (const auto found = after.find(std::string{each.name}); found != after.end())
+      update.kafka_configs[found->first] = found->second;
+  const auto retention = retention_of(after, defaults);
+  const bool has_new_policy = is_kept_whole(before) != is_kept_whole(after);
+  if (has_new_policy || update.kafka_configs.contains("retention.ms")) {
+    update.retention.keep = retention.keep;
+    update.retention.age = retention.age;
+  }
+  if (has_new_policy || update.kafka_configs.contains("retention.bytes"))
+    update.retention.bytes = retention.bytes;
+  return update;
+}
+
+} // namespace
+
+frontend::task<> handle_metadata(exchange& call) {
+  auto message = read_metadata(call.in);
+  if (!call.in.good())
+    co_return;
+  co_await await_registration(call);
+  topic_list views;
+  if (message.wants_all) {
+    call_batch calls{call.client};
+    calls.add(list_leaders_call{}, [&call, &views](client_answer& answer) {
+      if (auto* const all = std::get_if<topic_list>(&answer))
+        views = std::move(*all);
+      else
+        call.unanswerable =
+            std::get<failure>(answer).detail; // no topics would mean all are deleted
+    });
+    co_await calls.run();
+    for (const auto& each : views)
+      message.resources.push_back({.name = each->name, .id = uuid_of(each->id)});
+  } else {
+    co_await resolve_topic_ids(call, message);
+    co_await refuse_ungranted(call, message, need::kind::know);
+    co_await look_up_topics(call, message, views);
+    if (message.allows_creation && call.gateway.options.auto_create) {
+      co_await auto_create_topics(call, message);
+      co_await look_up_topics(call, message, views);
+    }
+  }
+  if (!call.gateway.brokers.is_registered())
+    call.unanswerable = "the node has not reached the coordinator since it started";
+  const auto cluster = cluster_seen_by(call);
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    auto& each = message.resources[i];
+    if (each.outcome.code == error::request_timed_out)
+      each.outcome.code = error::leader_not_available;
+    if (views[i])
+      each.partitions = call.gateway.brokers.partitions_of(*views[i], cluster.brokers);
+    if (views[i] && message.wants_topic_operations)
+      each.allowed = topic_operations(call.client, each.name);
+  }
+  write_metadata(call.out, cluster, message);
+}
+
+frontend::task<> handle_describe_cluster(exchange& call) {
+  co_await await_registration(call);
+  answer_describe_cluster(call.in, call.out, cluster_seen_by(call));
+}
+
+frontend::task<> handle_create_topics(exchange& call) {
+  auto message = read_create_topics(call.in);
+  if (!call.in.good())
+    co_return;
+  if (message.only_validates) // else the call refuses, and writes to the access log
+    co_await refuse_ungranted(call, message, need::kind::manage);
+  call_batch creations{call.client}, lookups{call.client};
+  for (auto& each : message.resources) {
+    auto creation = each.outcome.is_ok() ? plan_topic(call, each) : create_topic_call{};
+    if (each.outcome.is_ok() && !message.only_validates)
+      creations.add(std::move(creation), status_receiver(each));
+  }
+  co_await creations.run();
+  for (auto& each : message.resources)
+    if (each.outcome.is_ok())
+      lookups.add(find_leaders_call{each.name}, [&each, &message](client_answer& answer) {
+        const auto* const found = std::get_if<topic_ptr>(&answer);
+        if (found && message.only_validates)
+          each.outcome = {error::topic_already_exists,
+                          "topic \"" + each.name + "\" already exists"};
+        else if (found)
+          each.id = uuid_of((*found)->id);
+      });
+  co_await lookups.run();
+  write_create_topics(call.out, message);
+}
+
+frontend::task<> handle_delete_topics(exchange& call) {
+  auto message = read_delete_topics(call.in);
+  if (!call.in.good())
+    co_return;
+  co_await resolve_topic_ids(call, message);
+  call_batch calls{call.client};
+  for (auto& each : message.resources)
+    if (each.outcome.is_ok())
+      calls.add(delete_topic_call{each.name, topic_id_of(each.id)}, status_receiver(each));
+  co_await calls.run();
+  write_delete_topics(call.out, message);
+}
+
+frontend::task<> handle_describe_configs(exchange& call) {
+  auto message = read_describe_configs(call.in);
+  if (!call.in.good())
+    co_return;
+  topic_list views;
+  co_await refuse_ungranted(call, message, need::kind::know);
+  co_await look_up_topics(call, message, views);
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    auto& each = message.resources[i];
+    if (const auto& view = views[i])
+      each.configs = describe_topic_configs(view->kafka.configs, view->retention, view->min_in_sync,
+                                            call.client.node().bounds());
+    else if (each.outcome.is_ok())
+      describe_node_configs(call, each);
+  }
+  write_describe_configs(call.out, message);
+}
+
+frontend::task<> handle_alter_configs(exchange& call, alteration how) {
+  auto message = read_alter_configs(call.in, how);
+  if (!call.in.good())
+    co_return;
+  if (message.only_validates)
+    co_await refuse_ungranted(call, message, need::kind::manage);
+  topic_list views;
+  co_await look_up_topics(call, message, views);
+  call_batch calls{call.client};
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    if (!views[i])
+      continue;
+    auto& each = message.resources[i];
+    auto update = plan_alteration(*views[i], how, call.client.node().bounds().kafka, each);
+    if (each.outcome.is_ok() && !message.only_validates)
+      calls.add(set_topic_call{each.name, std::move(update)}, status_receiver(each));
+  }
+  co_await calls.run();
+  write_alter_configs(call.out, message);
+}
+
+} // namespace waybill::kafka

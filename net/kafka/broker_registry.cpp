@@ -1,0 +1,204 @@
+// One compare-and-set enters the node, takes its producer ids, and restores what was lost.
+#include "net/kafka/broker_registry.hpp"
+
+#include "tls/authority.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+constexpr auto broker_table_prefix = "kafka/cluster/";
+/// In the coordinator, and in the node's store.
+constexpr auto broker_table_key = "kafka/cluster/brokers";
+constexpr milliseconds registry_tick_interval{250};
+/// Partitions take a low id that they do not know for a forgotten one, so no block gets old.
+constexpr milliseconds producer_id_block_age_max{600'000};
+
+/// 16 bytes in base64, which some tools decode.
+std::string draw_cluster_id() { return tls::random_text(21) + "A"; }
+
+} // namespace
+
+broker_registry::broker_registry(frontend::loop& home, const gateway_options& options)
+    : home_{home}, self_{0,
+                         home.node().context->node,
+                         home.node().context->process,
+                         options.host,
+                         options.port,
+                         options.rack},
+      admin_{home, {home.node().bounds().storage.request_timeout}},
+      table_relay_{home, broker_table_prefix,
+                   [this](const versioned_list& records, frontend::news_kind kind) {
+                     take_table(records, kind);
+                   }} {
+  const auto& node = *home.node().context;
+  if (const auto found = node.data->record(broker_table_key); found && *found)
+    stored_ = **found;
+  table_ = parse_broker_table(stored_);
+  if (node.cluster.is_clustered)
+    partition_relay_.emplace(home, "partitions/",
+                             [this](const versioned_list& records, frontend::news_kind kind) {
+                               take_partitions(records, kind);
+                             });
+  tick();
+}
+
+// ---- Any thread ---------------------------------------------------------------------------------
+
+std::vector<broker> broker_registry::live() const {
+  const std::lock_guard lock{guard_};
+  return live_;
+}
+
+std::string broker_registry::cluster_id() const {
+  const std::lock_guard lock{guard_};
+  return table_.cluster_id;
+}
+
+std::vector<partition_metadata>
+broker_registry::partitions_of(const topic_view& topic, std::span<const broker> listed) const {
+  std::vector<partition_metadata> all(topic.partitions.size());
+  const std::lock_guard lock{guard_};
+  for (std::uint32_t number = 0; number < all.size(); ++number) {
+    auto& told = all[number];
+    const auto& place = topic.partitions[number];
+    if (const auto leader = std::ranges::find(listed, place.node, &broker::node);
+        place.leader && leader != listed.end())
+      told.leader = leader->id;
+    const auto found = replicas_.find(partition_key({topic.id, number}));
+    auto nodes = found == replicas_.end() ? replica_nodes{} : found->second;
+    if (std::ranges::count(nodes.all, place.node) == 0)
+      nodes.all.push_back(place.node);
+    for (const auto& node : nodes.all) {
+      const auto* const replica = table_.find(node);
+      if (!replica)
+        continue;
+      told.replicas.push_back(replica->id);
+      if (std::ranges::count(listed, node, &broker::node) == 0)
+        told.offline.push_back(replica->id);
+      else if (node == place.node || std::ranges::count(nodes.in_sync, node) > 0)
+        told.in_sync.push_back(replica->id);
+    }
+  }
+  return all;
+}
+
+std::optional<std::int64_t> broker_registry::take_producer_id() {
+  const std::lock_guard lock{guard_};
+  if (next_producer_id_ == producer_ids_end_)
+    return std::nullopt;
+  return next_producer_id_++;
+}
+
+// ---- The first loop -----------------------------------------------------------------------------
+
+void broker_registry::take_table(const versioned_list& records, frontend::news_kind kind) {
+  if (kind == frontend::news_kind::everything)
+    recorded_.emplace();
+  for (const auto& [key, record] : records)
+    if (key == broker_table_key)
+      recorded_ = record;
+  start_update();
+}
+
+void broker_registry::take_partitions(const versioned_list& records, frontend::news_kind kind) {
+  const std::lock_guard lock{guard_};
+  if (kind == frontend::news_kind::everything)
+    replicas_.clear();
+  for (const auto& [key, record] : records) {
+    replicas_.erase(key);
+    if (record.version == 0)
+      continue;
+    if (auto parsed = parse_partition_record(record.value)) {
+      auto& nodes = replicas_[key];
+      nodes.all = std::move(parsed->replicas);
+      for (const auto& each : parsed->in_sync)
+        nodes.in_sync.push_back(each.node);
+    }
+  }
+}
+
+void broker_registry::tick() {
+  home_.after(registry_tick_interval, [this] { tick(); });
+  table_relay_.tick();
+  start_update();
+  if (!partition_relay_ || std::exchange(is_listing_nodes_, true))
+    return;
+  partition_relay_->tick();
+  admin_.ask(list_nodes_call{}, [this](client_answer&& answer) {
+    is_listing_nodes_ = false;
+    if (auto* const nodes = std::get_if<node_list>(&answer)) {
+      nodes_ = std::move(*nodes);
+      node_count_ = nodes_.size();
+      list_live();
+    }
+  });
+}
+
+/// The coordinator's view goes first, because all nodes share it. A process that has not entered
+/// the table may not serve Kafka's protocol.
+void broker_registry::list_live() {
+  const std::lock_guard lock{guard_};
+  live_.clear();
+  for (const auto& each : table_.brokers) {
+    const auto node = std::ranges::find(nodes_, each.node, &node_view::name);
+    if (each.process == self_.process ||
+        (node != nodes_.end() && (node->record.process == each.process ||
+                                  (node->record.process == process_id{} && node->reachable))))
+      live_.push_back(each);
+  }
+}
+
+bool broker_registry::needs_producer_ids() const {
+  const std::lock_guard lock{guard_};
+  return producer_ids_end_ - next_producer_id_ < producer_id_block / 2 ||
+         home_.now() - block_taken_at_ > producer_id_block_age_max;
+}
+
+void broker_registry::start_update() {
+  if (updating_.is_running() || !recorded_ || !home_.node().context->is_finalized() ||
+      (recorded_->value == stored_ && !needs_producer_ids()))
+    return;
+  updating_ = update();
+  updating_.start();
+}
+
+frontend::task<> broker_registry::update() {
+  const auto timeout = home_.node().bounds().storage.request_timeout;
+  auto next = merge_tables(parse_broker_table(recorded_->value), table_);
+  if (next.cluster_id.empty())
+    next = {draw_cluster_id(), tls::time_now()};
+  auto self = self_;
+  if (needs_producer_ids())
+    self.producer_ids_end = next_producer_id(next, tls::time_now()) + producer_id_block;
+  enter_broker(next, self);
+  const auto text = table_text(next);
+  if (const auto before = *recorded_; text != before.value) {
+    const frontend::record_errand write{
+        frontend::record_errand::kind::put, broker_table_key, {before.version, text}, timeout};
+    const auto after = co_await table_relay_.run(write);
+    if (after && recorded_->version == before.version) // else the news is at least as recent
+      recorded_ = *after;
+    if (!after || after->value != text)
+      co_return;
+  }
+  {
+    const std::lock_guard lock{guard_};
+    table_ = std::move(next);
+    if (self.producer_ids_end > 0) {
+      producer_ids_end_ = self.producer_ids_end;
+      next_producer_id_ = producer_ids_end_ - producer_id_block;
+      block_taken_at_ = home_.now();
+    }
+  }
+  list_live();
+  is_registered_ = true;
+  frontend::record_errand remember{.what = frontend::record_errand::kind::store,
+                                   .patience = timeout};
+  remember.lines.emplace_back(broker_table_key, text);
+  const auto written = co_await table_relay_.run(remember);
+  if (written)
+    stored_ = text;
+}
+
+} // namespace waybill::kafka

@@ -1,0 +1,64 @@
+// Keeps this node in the cluster's table of brokers, and knows what Metadata says beyond the
+// leaders. No call waits for the coordinator. Source: docs/internals/architecture.md.
+#pragma once
+
+#include "actors/rules/kafka/admin_messages.hpp"
+#include "net/frontend/record_relay.hpp"
+#include "net/kafka/gateway.hpp"
+#include "net/kafka/request.hpp"
+
+namespace waybill::kafka {
+
+/// Created and destroyed on the first loop. Its public functions are for any thread.
+class broker_registry final : public broker_list {
+public:
+  broker_registry(frontend::loop& home, const gateway_options& options);
+
+  [[nodiscard]] std::vector<broker> live() const override;
+  [[nodiscard]] std::string cluster_id() const;
+  /// Whether this process has entered the table.
+  [[nodiscard]] bool is_registered() const { return is_registered_; }
+  /// The nodes that this process has heard of, live or not.
+  [[nodiscard]] std::size_t node_count() const { return node_count_; }
+  /// A leader that is not among `listed` counts as none.
+  [[nodiscard]] std::vector<partition_metadata> partitions_of(const topic_view& topic,
+                                                              std::span<const broker> listed) const;
+  /// None: the block is used up, and the coordinator has not granted another yet.
+  [[nodiscard]] std::optional<std::int64_t> take_producer_id();
+
+private:
+  struct replica_nodes {
+    std::vector<std::string> all, in_sync;
+  };
+
+  void take_table(const versioned_list& records, frontend::news_kind kind);
+  void take_partitions(const versioned_list& records, frontend::news_kind kind);
+  void tick();
+  void start_update();
+  frontend::task<> update();
+  [[nodiscard]] bool needs_producer_ids() const;
+  void list_live();
+
+  frontend::loop& home_;
+  const broker self_;
+  frontend::admin_client admin_;
+  frontend::record_relay table_relay_;
+  std::optional<frontend::record_relay> partition_relay_; ///< in a cluster
+  std::optional<versioned_record> recorded_;              ///< none: not read yet
+  std::string stored_;                                    ///< the table in this node's store
+  node_list nodes_;
+  bool is_listing_nodes_ = false;
+  milliseconds block_taken_at_{};
+  std::atomic<bool> is_registered_{false};
+  std::atomic<std::size_t> node_count_{1};
+
+  mutable std::mutex guard_; ///< for the next four
+  broker_table table_;
+  std::vector<broker> live_;
+  std::map<std::string, replica_nodes> replicas_; ///< by the key of the partition's record
+  std::int64_t next_producer_id_ = 0, producer_ids_end_ = 0;
+
+  frontend::task<> updating_;
+};
+
+} // namespace waybill::kafka

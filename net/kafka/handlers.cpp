@@ -1,0 +1,92 @@
+// From an API key to its handler.
+#include "net/kafka/handlers.hpp"
+
+#include "actors/rules/kafka/apis.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+constexpr std::size_t batched_calls_max = 64;
+constexpr milliseconds registration_timeout{3'000}, registration_poll_interval{20};
+
+/// Empty: it is a request for `group_service`.
+frontend::task<> handler_of(exchange& call) {
+  switch (api{call.asked.api_key}) {
+  case api::fetch:
+    return handle_fetch(call);
+  case api::list_offsets:
+    return handle_list_offsets(call);
+  case api::delete_records:
+    return handle_delete_records(call);
+  case api::init_producer_id:
+    return handle_init_producer_id(call);
+  case api::metadata:
+    return handle_metadata(call);
+  case api::describe_cluster:
+    return handle_describe_cluster(call);
+  case api::create_topics:
+    return handle_create_topics(call);
+  case api::delete_topics:
+    return handle_delete_topics(call);
+  case api::describe_configs:
+    return handle_describe_configs(call);
+  case api::alter_configs:
+    return handle_alter_configs(call, alteration::replacing);
+  case api::incremental_alter_configs:
+    return handle_alter_configs(call, alteration::incremental);
+  default:
+    return {};
+  }
+}
+
+} // namespace
+
+frontend::task<bool> handle_request(exchange& call) {
+  response answer;
+  auto handler = handler_of(call);
+  if (handler.is_running()) {
+    co_await handler;
+    if (call.in.good())
+      answer = call.out.take();
+  } else {
+    auto of_group = call.gateway.groups.handle(call.asked);
+    answer = co_await of_group;
+  }
+  if (!answer)
+    co_return false;
+  if (!answer->empty())
+    call.body.pieces.emplace_back(*std::move(answer));
+  co_return true;
+}
+
+frontend::task<> await_registration(exchange& call) {
+  auto& on = call.client.on();
+  const auto deadline = on.now() + registration_timeout;
+  while (!call.gateway.brokers.is_registered() && on.now() < deadline)
+    co_await on.sleep(registration_poll_interval);
+}
+
+frontend::task<> refresh_grants(frontend::client_context& client, std::vector<need> needs) {
+  if (client.may(needs))
+    co_return;
+  const frontend::pending<bool> checked{client.on()};
+  client.authorize(std::move(needs), [checked](const result<void>&) { checked.give(true); });
+  co_await checked;
+}
+
+void call_batch::add(admin_call call, std::function<void(client_answer&)> then) {
+  calls_.push_back(
+      {std::move(call), std::move(then), frontend::pending<client_answer>{client_.on()}});
+}
+
+frontend::task<> call_batch::run() {
+  for (std::size_t sent = 0; !calls_.empty(); --sent, calls_.pop_front()) {
+    for (; sent < std::min(calls_.size(), batched_calls_max); ++sent)
+      client_.ask(std::move(calls_[sent].call), calls_[sent].answer.callback());
+    auto answer = co_await calls_.front().answer;
+    calls_.front().then(answer);
+  }
+}
+
+} // namespace waybill::kafka

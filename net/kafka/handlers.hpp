@@ -1,0 +1,77 @@
+// The handlers of all APIs but Produce, the groups' and the login's, and what they share. They run
+// on the client's loop, and their arguments outlive them.
+#pragma once
+
+#include "net/kafka/broker_registry.hpp"
+#include "net/kafka/group_service.hpp"
+
+namespace waybill::kafka {
+
+/// One for the node. It outlives all connections.
+struct gateway_state {
+  gateway_state(frontend::loop& home, const gateway_options& given)
+      : options{given}, brokers{home, given}, groups{home, brokers} {}
+  const gateway_options options;
+  broker_registry brokers;
+  group_service groups;
+};
+
+struct response_body {
+  std::vector<shared_bytes> pieces{};
+  std::vector<std::shared_ptr<void>> memory{}; ///< counts fetched batches until they are written
+};
+
+/// What a connection has fetched by id.
+using names_by_id = std::map<topic_id, std::string>;
+
+/// One request on its way through a handler. A malformed one leaves `in` failed, and has no effect.
+struct exchange {
+  gateway_state& gateway;
+  const request& asked;
+  names_by_id& fetched_topics;
+  response_body& body; ///< what `out` holds at the end is added
+  frontend::client_context& client = *asked.client;
+  reader in{asked.body.view(), asked.format};
+  writer out{asked.format};
+  /// Why the connection closes instead, so that the client asks another node; empty: it does not.
+  std::string unanswerable{};
+};
+
+/// @returns false: the request is malformed
+frontend::task<bool> handle_request(exchange& call);
+
+frontend::task<> handle_fetch(exchange& call);
+frontend::task<> handle_list_offsets(exchange& call);
+frontend::task<> handle_delete_records(exchange& call);
+frontend::task<> handle_init_producer_id(exchange& call);
+frontend::task<> handle_metadata(exchange& call);
+frontend::task<> handle_describe_cluster(exchange& call);
+frontend::task<> handle_create_topics(exchange& call);
+frontend::task<> handle_delete_topics(exchange& call);
+frontend::task<> handle_describe_configs(exchange& call);
+frontend::task<> handle_alter_configs(exchange& call, alteration how);
+
+/// Waits a few seconds for a node that has just started to become a broker.
+frontend::task<> await_registration(exchange& call);
+/// Afterwards `client_context::may` is up to date for these, and a refusal is logged.
+frontend::task<> refresh_grants(frontend::client_context& client, std::vector<need> needs);
+
+/// Administrative calls, of which a limited number are under way at a time.
+class call_batch {
+public:
+  explicit call_batch(frontend::client_context& client) : client_{client} {}
+  void add(admin_call call, std::function<void(client_answer&)> then);
+  /// Makes the calls added so far, and passes on their answers in that order.
+  frontend::task<> run();
+
+private:
+  struct queued_call {
+    admin_call call;
+    std::function<void(client_answer&)> then;
+    frontend::pending<client_answer> answer;
+  };
+  frontend::client_context& client_;
+  std::deque<queued_call> calls_;
+};
+
+} // namespace waybill::kafka

@@ -1,0 +1,188 @@
+// Fetch, ListOffsets, DeleteRecords and InitProducerId.
+#include "actors/figures/kafka_metrics.hpp"
+#include "actors/rules/kafka/log_messages.hpp"
+#include "net/kafka/handlers.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+/// A call is refused as a whole, and a response has an error for each topic.
+frontend::task<> refuse_unreadable(frontend::client_context& client, log_topics& topics) {
+  std::vector<need> needs;
+  for (const auto& each : topics)
+    if (is_valid_name(each.name))
+      needs.push_back({need::kind::read, std::string{each.name}});
+  if (client.may(needs))
+    co_return;
+  co_await refresh_grants(client, needs);
+  for (auto& each : topics)
+    if (is_valid_name(each.name) && !client.may(need{need::kind::read, std::string{each.name}}))
+      each.fail(error::topic_authorization_failed);
+}
+
+frontend::task<> name_fetched_topics(exchange& call, log_topics& topics) {
+  auto& names = call.fetched_topics;
+  const auto known = names.size();
+  for (const auto& each : topics)
+    names.try_emplace(topic_id_of(each.id));
+  if (names.size() > known) {
+    call_batch calls{call.client};
+    calls.add(list_leaders_call{}, [&names](client_answer& answer) {
+      const auto wanted = std::exchange(names, {});
+      if (const auto* const all = std::get_if<topic_list>(&answer))
+        for (const auto& each : *all)
+          if (wanted.contains(each->id))
+            names[each->id] = each->name;
+    });
+    co_await calls.run();
+  }
+  for (auto& each : topics) {
+    if (const auto found = names.find(topic_id_of(each.id)); found != names.end())
+      each.name = found->second;
+    else
+      each.fail(error::unknown_topic_id);
+  }
+}
+
+fetch_call fetch_call_of(const fetch_message& message, const request& asked) {
+  fetch_call fetch{.bytes_min = static_cast<std::uint64_t>(message.bytes_min),
+                   .bytes_max = static_cast<std::uint64_t>(message.bytes_max),
+                   .wait = message.refusal == error::none ? message.wait : milliseconds{0},
+                   .client = asked.client_id,
+                   .accepts_empty_batches = asked.format.version > 4,
+                   .accepts_zstd = asked.format.version >= 10};
+  for (const auto& topic : message.topics)
+    for (const auto& each : topic.partitions) {
+      if (each.outcome.is_ok())
+        fetch.parts.push_back({std::string{topic.name}, static_cast<std::uint32_t>(each.index),
+                               message_offset{static_cast<std::uint64_t>(each.position)},
+                               static_cast<std::uint64_t>(each.bytes_max), topic_id_of(topic.id)});
+      else
+        fetch.wait = {};
+    }
+  return fetch;
+}
+
+void take_fetched(exchange& call, fetched_partition fetched, log_partition& into) {
+  if (fetched.why.code == ec::unknown_topic && call.in.version() >= first_fetch_by_id)
+    into.outcome.code = error::unknown_topic_id;
+  else
+    into.outcome.code =
+        fetched.is_out_of_range ? error::offset_out_of_range : read_error_of(fetched.why.code);
+  if (into.outcome.code == error::unknown_server_error)
+    call.client.node().log_refusal(call.client.address(), fetched.why.detail);
+  into.offset = fetched.high_watermark;
+  into.log_start = fetched.log_start;
+  into.batches = std::move(fetched.batches);
+  if (fetched.memory)
+    call.body.memory.push_back(std::move(fetched.memory));
+  call.client.node().context->figures->kafka->fetched += fetched.records;
+}
+
+offset_query offset_query_of(std::int64_t timestamp) {
+  switch (timestamp) {
+  case -1:
+    return {offset_query::kind::latest};
+  case -2:
+    return {offset_query::kind::earliest};
+  case -3:
+    return {offset_query::kind::highest_time};
+  default:
+    return {offset_query::kind::time, timestamp};
+  }
+}
+
+std::function<void(client_answer&)> offset_receiver(log_partition& into) {
+  return [&into](client_answer& answer) {
+    if (const auto* const why = frontend::failure_in(answer)) {
+      into.outcome.code =
+          why->code == ec::bad_argument ? error::offset_out_of_range : read_error_of(why->code);
+    } else if (const auto& found = std::get<found_offset>(answer); found.offset) {
+      into.offset = static_cast<std::int64_t>(found.offset->value);
+      into.timestamp = found.timestamp;
+    }
+  };
+}
+
+} // namespace
+
+frontend::task<> handle_fetch(exchange& call) {
+  auto message = read_fetch(call.in);
+  if (!call.in.good())
+    co_return;
+  if (call.in.version() >= first_fetch_by_id)
+    co_await name_fetched_topics(call, message.topics);
+  co_await refuse_unreadable(call.client, message.topics);
+  auto fetch = fetch_call_of(message, call.asked);
+  if (fetch.parts.empty()) {
+    const auto wait = std::min(fetch.wait, call.client.node().bounds().kafka.fetch_wait_max);
+    co_await call.client.on().sleep(wait);
+  } else {
+    call_batch calls{call.client};
+    calls.add(std::move(fetch), [&call, &message](client_answer& answer) {
+      auto* const parts = std::get_if<fetch_call::answer>(&answer);
+      for (std::size_t next = 0; auto& topic : message.topics)
+        for (auto& each : topic.partitions)
+          if (each.outcome.is_ok())
+            take_fetched(call,
+                         parts ? std::move(parts->at(next++))
+                               : fetched_partition{std::get<failure>(answer)},
+                         each);
+    });
+    co_await calls.run();
+  }
+  call.body.pieces = write_fetch(call.out, message);
+}
+
+frontend::task<> handle_list_offsets(exchange& call) {
+  auto topics = read_list_offsets(call.in);
+  if (!call.in.good())
+    co_return;
+  co_await refuse_unreadable(call.client, topics);
+  call_batch calls{call.client};
+  for (auto& topic : topics)
+    for (auto& each : topic.partitions)
+      if (each.outcome.is_ok())
+        calls.add(find_offset_call{std::string{topic.name}, static_cast<std::uint32_t>(each.index),
+                                   offset_query_of(each.position)},
+                  offset_receiver(each));
+  co_await calls.run();
+  write_list_offsets(call.out, topics);
+}
+
+frontend::task<> handle_delete_records(exchange& call) {
+  auto topics = read_delete_records(call.in);
+  if (!call.in.good())
+    co_return;
+  call_batch calls{call.client};
+  for (auto& topic : topics)
+    for (auto& each : topic.partitions) {
+      if (!each.outcome.is_ok())
+        continue;
+      delete_records_call deletion{std::string{topic.name}, static_cast<std::uint32_t>(each.index)};
+      if (each.position >= 0)
+        deletion.before = message_offset{static_cast<std::uint64_t>(each.position)};
+      calls.add(std::move(deletion), offset_receiver(each));
+    }
+  co_await calls.run();
+  write_delete_records(call.out, topics);
+}
+
+frontend::task<> handle_init_producer_id(exchange& call) {
+  const bool is_transactional = !read_init_producer_id(call.in).empty();
+  if (!call.in.good())
+    co_return;
+  if (is_transactional) { // clients retry any other error until they time out
+    call.client.node().log_refusal(
+        call.client.address(), "Kafka's transactions are not supported: unset transactional.id");
+    write_init_producer_id(call.out, error::transactional_id_authorization_failed, -1);
+    co_return;
+  }
+  co_await await_registration(call);
+  const auto id = call.gateway.brokers.take_producer_id();
+  write_init_producer_id(call.out, id ? error::none : error::coordinator_load_in_progress,
+                         id.value_or(-1));
+}
+
+} // namespace waybill::kafka

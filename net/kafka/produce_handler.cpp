@@ -1,0 +1,134 @@
+// Callbacks and no coroutines: this runs for every batch.
+#include "net/kafka/produce_handler.hpp"
+
+#include "actors/figures/edge_counters.hpp"
+#include "actors/figures/kafka_metrics.hpp"
+#include "storage/model/request_names.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+/// Clients with `acks=1` may name a timeout that no sync can meet, since Kafka ignores it then.
+constexpr milliseconds produce_timeout_min{1'000}, produce_timeout_max{300'000};
+
+} // namespace
+
+void produce_handler::handle(const std::shared_ptr<pending_produce>& produce) {
+  for (auto& topic : produce->message.topics) {
+    auto found = topics_.end();
+    for (auto& each : topic.partitions) {
+      if (!each.outcome.is_ok())
+        continue;
+      if (found == topics_.end())
+        found = find_or_add(topic.name);
+      each.outcome.code = error::request_timed_out; // until its answer comes
+      ++produce->unanswered;
+      found->second.waiting.push_back({produce, &each});
+    }
+    if (found != topics_.end())
+      send_waiting(found);
+  }
+  if (produce->unanswered == 0)
+    return finish(*produce);
+  const auto timeout =
+      produce->message.acks == 0
+          ? produce_timeout_max
+          : std::clamp(produce->message.timeout, produce_timeout_min, produce_timeout_max);
+  produce->timer =
+      client_.on().start_timer(timeout + client_.charge_published(0),
+                               [this, alive = std::weak_ptr{is_alive_}, late = produce.get()] {
+                                 if (!alive.expired())
+                                   finish(*late);
+                               });
+}
+
+auto produce_handler::find_or_add(std::string_view topic) -> topic_map::iterator {
+  if (const auto found = topics_.find(topic); found != topics_.end())
+    return found;
+  if (topics_.size() == client_.node().bounds().net.sessions_max)
+    std::erase_if(topics_, [](const topic_map::value_type& each) {
+      return each.second.waiting.empty() && each.second.in_flight == 0;
+    });
+  return topics_.try_emplace(std::string{topic}).first;
+}
+
+void produce_handler::send_waiting(topic_map::iterator topic) {
+  auto& to = topic->second;
+  if (to.is_opening)
+    return;
+  if (!to.producer || !to.producer->is_open() || to.is_stale) {
+    if (to.in_flight == 0 && to.waiting.empty())
+      topics_.erase(topic);
+    else if (to.in_flight == 0)
+      open(topic);
+    return;
+  }
+  // Beyond the limit the session would refuse a batch, and might take the next.
+  for (; !to.waiting.empty() && to.in_flight < client_.node().bounds().net.in_flight_max;
+       to.waiting.pop_front()) {
+    const auto& batch = to.waiting.front();
+    ++to.in_flight;
+    to.producer->publish({static_cast<std::uint32_t>(batch.partition->index),
+                          {},
+                          {},
+                          batch.of->frame.slice(batch.partition->records)},
+                         [this, topic, batch](const result<publish_outcome>& outcome) {
+                           const auto& why = outcome ? outcome->why : outcome.error();
+                           if (why.code == ec::none)
+                             confirm(batch, *outcome);
+                           settle(batch, {produce_error_of(why.code), why.detail});
+                           topic->second.is_stale |= why.code == ec::unknown_topic;
+                           --topic->second.in_flight;
+                           send_waiting(topic);
+                         });
+  }
+}
+
+void produce_handler::open(topic_map::iterator topic) {
+  auto& to = topic->second;
+  to.is_opening = true;
+  to.is_stale = false;
+  to.producer.reset();
+  to.producer = client_.open_producer(
+      {topic->first, std::string{kafka_producer}},
+      {.timeout = {produce_timeout_max}, .has_node_name = true, .is_memory_reserved = true},
+      [this, topic](const result<frontend::producer_info>& opened) {
+        topic->second.is_opening = false;
+        if (!opened) // nothing is stored, so the client may go to another node
+          for (const auto& each : std::exchange(topic->second.waiting, {}))
+            settle(each, {read_error_of(opened.error().code), opened.error().detail});
+        send_waiting(topic);
+      });
+}
+
+void produce_handler::confirm(const queued_batch& batch, const publish_outcome& outcome) {
+  auto& metrics = *client_.node().context->figures;
+  const auto confirmed = batch.of->then ? declared_records(*batch.partition) : 0;
+  metrics.edges->count(edge_protocol::kafka, {.confirmed = confirmed, .stored = outcome.messages});
+  metrics.kafka->produced += confirmed;
+  batch.partition->offset = static_cast<std::int64_t>(outcome.first.value);
+}
+
+void produce_handler::settle(const queued_batch& batch, status outcome) {
+  // Most clients show only the code. Finding another leader is routine.
+  if (!outcome.is_ok() && outcome.code != error::not_leader_or_follower)
+    client_.node().log_refusal(client_.address(), outcome.message);
+  batch.partition->outcome = std::move(outcome);
+  if (--batch.of->unanswered == 0)
+    finish(*batch.of);
+}
+
+void produce_handler::finish(pending_produce& produce) {
+  const auto then = std::exchange(produce.then, {});
+  if (!then)
+    return;
+  auto& errors = client_.node().context->figures->kafka->produce_errors;
+  for (const auto& topic : produce.message.topics)
+    for (const auto& each : topic.partitions)
+      if (!each.outcome.is_ok())
+        ++errors.at(static_cast<std::size_t>(each.outcome.code) + 1);
+  then(produce.message);
+}
+
+} // namespace waybill::kafka

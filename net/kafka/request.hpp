@@ -1,0 +1,33 @@
+// What the handlers of Kafka's APIs get: a request, and the cluster's brokers.
+#pragma once
+
+#include "actors/rules/kafka/broker_table.hpp"
+#include "actors/rules/kafka/wire.hpp"
+#include "net/frontend/client_context.hpp"
+
+namespace waybill::kafka {
+
+struct request {
+  frontend::client_context::pointer client; ///< logged in, with an admin session of its own
+  std::int16_t api_key = 0;
+  wire_format format{};
+  std::string client_id{};
+  shared_bytes body{};        ///< after the header
+  std::string dialled_host{}; ///< for a broker without a host
+};
+
+/// The body of the response, after its header; none: the request is malformed.
+using response = std::optional<std::string>;
+
+/// Any thread.
+class broker_list {
+public:
+  /// The live nodes that serve Kafka's protocol, by id. While the coordinator is away: the last
+  /// known ones.
+  [[nodiscard]] virtual std::vector<broker> live() const = 0;
+
+protected:
+  ~broker_list() = default;
+};
+
+} // namespace waybill::kafka
