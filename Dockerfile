@@ -56,5 +56,5 @@ RUN chmod 644 /etc/waybill/waybilld.ini && chmod 755 /usr/local/bin/waybill-entr
 # volume would pass this check, and still be deleted by `docker run --rm`.
 ENV WAYBILLD_NODE_ALLOW_VOLATILE=false
 USER 10001:10001
-EXPOSE 5672 7411 7412 7413
+EXPOSE 5672 7411 7412 7413 9092
 ENTRYPOINT ["waybill-entrypoint"]

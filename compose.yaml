@@ -37,7 +37,8 @@ services:
       WAYBILLD_HTTP_HOSTS: waybill-1
       WAYBILLD_HTTP_ADVERTISE: 127.0.0.1:7413
       WAYBILLD_AMQP_ADVERTISE: 127.0.0.1:5672
-    ports: ["127.0.0.1:7411:7411", "127.0.0.1:7413:7413", "127.0.0.1:5672:5672"]
+      WAYBILLD_KAFKA_ADVERTISE: 127.0.0.1:9092
+    ports: ["127.0.0.1:7411:7411", "127.0.0.1:7413:7413", "127.0.0.1:5672:5672", "127.0.0.1:9092:9092"]
     volumes: ["waybill-1:/var/lib/waybill"]
 
   waybill-2:
@@ -50,7 +51,8 @@ services:
       WAYBILLD_HTTP_HOSTS: waybill-2
       WAYBILLD_HTTP_ADVERTISE: 127.0.0.1:7423
       WAYBILLD_AMQP_ADVERTISE: 127.0.0.1:5673
-    ports: ["127.0.0.1:7421:7411", "127.0.0.1:7423:7413", "127.0.0.1:5673:5672"]
+      WAYBILLD_KAFKA_ADVERTISE: 127.0.0.1:9093
+    ports: ["127.0.0.1:7421:7411", "127.0.0.1:7423:7413", "127.0.0.1:5673:5672", "127.0.0.1:9093:9092"]
     volumes: ["waybill-2:/var/lib/waybill"]
 
   waybill-3:
@@ -63,7 +65,8 @@ services:
       WAYBILLD_HTTP_HOSTS: waybill-3
       WAYBILLD_HTTP_ADVERTISE: 127.0.0.1:7433
       WAYBILLD_AMQP_ADVERTISE: 127.0.0.1:5674
-    ports: ["127.0.0.1:7431:7411", "127.0.0.1:7433:7413", "127.0.0.1:5674:5672"]
+      WAYBILLD_KAFKA_ADVERTISE: 127.0.0.1:9094
+    ports: ["127.0.0.1:7431:7411", "127.0.0.1:7433:7413", "127.0.0.1:5674:5672", "127.0.0.1:9094:9092"]
     volumes: ["waybill-3:/var/lib/waybill"]
 
 volumes:

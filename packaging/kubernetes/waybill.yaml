@@ -8,6 +8,7 @@ spec:
     - {name: rpc, port: 7411}
     - {name: https, port: 7413}
     - {name: amqps, port: 5671}
+    - {name: kafka, port: 9092}
 ---
 # A name for each node. Nodes must find each other before they are ready, and while they wait to stop.
 apiVersion: v1
@@ -21,6 +22,7 @@ spec:
     - {name: rpc, port: 7411}
     - {name: links, port: 7412}
     - {name: metrics, port: 7414}
+    - {name: kafka, port: 9092}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -81,6 +83,8 @@ spec:
                 fieldRef: {fieldPath: metadata.namespace}
             - name: WAYBILLD_NODE_ACTOR_ADVERTISE
               value: $(WAYBILLD_NODE_ID).nodes.$(POD_NAMESPACE).svc
+            - name: WAYBILLD_KAFKA_ADVERTISE
+              value: $(WAYBILLD_NODE_ACTOR_ADVERTISE):9092
             - name: WAYBILLD_COORDINATOR_SERVERS
               value: zookeeper-0.zookeeper.$(POD_NAMESPACE).svc:2181,zookeeper-1.zookeeper.$(POD_NAMESPACE).svc:2181,zookeeper-2.zookeeper.$(POD_NAMESPACE).svc:2181
             - name: WAYBILLD_TLS_DIRECTORY
@@ -101,6 +105,7 @@ spec:
             - {name: https, containerPort: 7413}
             - {name: metrics, containerPort: 7414}
             - {name: amqps, containerPort: 5671}
+            - {name: kafka, containerPort: 9092}
           # `live` answers 200 throughout a recovery, however long it takes.
           startupProbe:
             httpGet: {path: /health/live, port: metrics}

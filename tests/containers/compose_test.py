@@ -8,7 +8,7 @@ from typing import Any
 
 import yaml  # type: ignore[import]
 
-from engine import Container, Engine, Spec, attempt, http, main, run, until
+from engine import Container, Engine, Spec, attempt, http, kafka_brokers, main, run, until
 from images import SOURCE
 from support.checks import must
 
@@ -72,6 +72,9 @@ def test(engine: Engine) -> None:
     must("every message arrives", sorted(consumed.split()) == sorted(lines.split()), consumed)
     check_addresses(first, services, current)
     must("the log has the published AMQP port", "amqp://127.0.0.1:5673" in nodes["waybill-2"].log())
+    if not engine.options.previous:  # Kafka's protocol needs a finalized cluster
+        published = {port.removesuffix(":9092") for name in current for port in services[name]["ports"] if port.endswith(":9092")}
+        until("Kafka's clients are told the published ports", lambda: kafka_brokers(first.address) == published)
 
     run(*first.inside("waybill", "node", "can-stop", "--wait", "2m"))
     second = nodes["waybill-2"]

@@ -6,6 +6,7 @@ import dataclasses
 import functools
 import itertools
 import os
+import re
 import shlex
 import signal
 import subprocess
@@ -59,6 +60,11 @@ class Spec:
     volumes: dict[str, Path | str] = dataclasses.field(default_factory=dict)  # a folder, or "tmpfs"
     read_only: bool = True
     names: Sequence[str] = ()  # by which other containers find it
+
+
+def kafka_brokers(host: str, *settings: str) -> set[str]:
+    """@returns the addresses that the node's Kafka listener advertises. `settings` are librdkafka's."""
+    return set(re.findall(r"broker \d+ at (\S+)", run("kcat", "-L", "-b", f"{host}:9092", *(f"-X{each}" for each in settings))))
 
 
 class Container:

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pika  # type: ignore[import]
 
-from engine import Container, Engine, Spec, attempt, http, main, run
+from engine import Container, Engine, Spec, attempt, http, kafka_brokers, main, run
 from support.checks import must
 
 DATA = "/var/lib/waybill"
@@ -69,6 +69,7 @@ def trial_is_open(engine: Engine) -> None:
         channel.basic_publish("", "jobs", b"paint", mandatory=True)
         must("an AMQP client gets its message", next(channel.consume("jobs", inactivity_timeout=60))[2] == b"paint")
     run(engine.waybill, "--server", node.address, "topic", "create", "orders")
+    must("Kafka's clients are told the published port", kafka_brokers(node.address) == {"127.0.0.1:9092"})
     must("the API is open", "orders" in http(f"http://{node.address}:7413/v1/topics")[1])
     must("other machines cannot reserve a stop", http(f"http://{node.address}:7413/health/reserve-stop", "POST")[0] == 403)
     node.stop()

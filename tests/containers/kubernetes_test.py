@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 
-from engine import DEADLINE, Container, Engine, attempt, http, main, run, until
+from engine import DEADLINE, Container, Engine, attempt, http, kafka_brokers, main, run, until
 from manifests import Manifests
 from support.checks import must
 
@@ -129,6 +129,10 @@ def test(engine: Engine) -> None:
     traffic.expect_confirms()
     status_in_pod = cluster.nodes[0].inside("env", f"WAYBILL_SECRET={token.read_text().strip()}", "waybill", "cluster", "status")
     until("the command line in a pod finds the cluster healthy", lambda: attempt(*status_in_pod)[0] == 0)
+    login = ("security.protocol=SASL_SSL", "sasl.mechanism=PLAIN", "sasl.username=shop",
+             f"sasl.password={token.read_text().strip()}", f"ssl.ca.location={cluster.manifests.folder / 'certs/ca.crt'}")
+    pods = {f"waybill-{number}.nodes.waybill.svc:9092" for number in range(3)}
+    until("Kafka's clients are told the pods' names", lambda: kafka_brokers("waybill.waybill.svc", *login) == pods)
     for scenario in cluster.rolling_update, cluster.all_pods_deleted_at_once, cluster.node_killed, cluster.zookeeper_replaced:
         scenario()
         traffic.expect_confirms()

@@ -29,6 +29,10 @@ def speaks_amqp(address):
         return line.recv(3, socket.MSG_WAITALL) == b"\x01\0\0"
 
 
+def kafka_brokers(address: str) -> set[str]:
+    return {each["name"] for each in json.loads(subprocess.check_output(["kcat", "-b", address, "-L", "-J"]))["brokers"]}
+
+
 def everybody_runs(cluster):
     found = cluster.processes()
     must("ZooKeeper and three nodes run", {name: p["state"] for name, p in found.items()}
@@ -40,6 +44,8 @@ def everybody_runs(cluster):
     must("each node has its address for AMQP", [found[name]["amqp"] for name in EVERYBODY] == [None, *cluster.amqp],
          (found, cluster.amqp))
     must("and speaks it there", all(map(speaks_amqp, cluster.amqp)))
+    must("each has its address for Kafka", [found[name]["kafka"] for name in EVERYBODY] == [None, *cluster.kafka], found)
+    until("and advertises it", lambda: kafka_brokers(cluster.kafka[0]) == set(cluster.kafka))
     say("up: ZooKeeper and three nodes, and each of them answers")
 
 
@@ -146,10 +152,10 @@ def nothing_is_left(cluster):
 
 
 def an_older_directory_goes_on(cluster):
-    """Its plan has no ports for AMQP."""
+    """Its plan has no ports for AMQP or Kafka."""
     file = cluster.directory / "cluster.json"
     plan = json.loads(file.read_text())
-    del plan["amqp_base_port"]
+    del plan["amqp_base_port"], plan["kafka_base_port"]
     file.write_text(json.dumps(plan))
     cluster.process = cluster.cli.begin("cluster", "up", "--dir", cluster.directory, "--json", "--set",
                                         "storage.disk-free-min=0", stdout=subprocess.PIPE, stderr=subprocess.PIPE,
@@ -158,6 +164,8 @@ def an_older_directory_goes_on(cluster):
     must("it keeps its ports", [node["address"] for node in told["nodes"]] == cluster.servers, told)
     must("and its topics", "kept" in cluster.cli.call("topic", "list"))
     must("it gets ports for AMQP", all(speaks_amqp(node["amqp"]) for node in told["nodes"]), told)
+    brokers = [node["kafka"] for node in told["nodes"]]
+    until("and for Kafka", lambda: kafka_brokers(brokers[0]) == set(brokers))
     first = int(told["nodes"][0]["amqp"].split(":")[1])
     must("which it remembers", json.loads(file.read_text())["amqp_base_port"] == first - 1)
     must("it ends well", cluster.end() == (0, ""))

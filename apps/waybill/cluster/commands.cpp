@@ -101,8 +101,9 @@ void add_up(command_spec& all, context& c) {
   up->footer(
       "Starts ZooKeeper and the nodes 1, 2, 3, listening on this machine only, and prints "
       "`servers:` with their addresses once all of them answer (--timeout, default 2m). The line "
-      "`amqp:` lists an AMQP URL for each node, on a free port. A process that exits is restarted. "
-      "Ctrl-C shuts everything down cleanly; a second Ctrl-C stops it immediately. The messages "
+      "`amqp:` lists an AMQP URL for each node, and `kafka:` the bootstrap servers for Kafka's "
+      "clients, on free ports. A process that exits is restarted. Ctrl-C shuts everything down "
+      "cleanly; a second Ctrl-C stops it immediately. The messages "
       "stay in the directory, so the same command resumes the cluster.\n"
       "Example: waybill cluster up --nodes 3 --dir /tmp/trial");
   up->callback([o, &c] { c.run = [o, &c] { return cluster::up(c, *o); }; });

@@ -73,13 +73,15 @@ result<std::optional<plan>> remembered_plan(const path& directory) {
   };
   const auto nodes = number("nodes"), base_port = number("base_port");
   const auto amqp_base_port = number("amqp_base_port"); // an older directory has none
+  const auto kafka_base_port = number("kafka_base_port");
   if (number("version") != 1 || nodes == 0 || nodes > nodes_max || base_port == 0 ||
-      base_port + ports_per_cluster > 65'536 || amqp_base_port > 65'536u - amqp_ports_per_cluster)
+      base_port + ports_per_cluster > 65'536 ||
+      std::max(amqp_base_port, kafka_base_port) > 65'536u - gateway_ports_per_cluster)
     return failure{ec::damaged, "`" + file.string() +
                                     "` does not describe a cluster that this program can resume."};
-  return std::optional{plan{directory, static_cast<std::uint16_t>(nodes),
-                            static_cast<std::uint16_t>(base_port),
-                            static_cast<std::uint16_t>(amqp_base_port)}};
+  return std::optional{plan{
+      directory, static_cast<std::uint16_t>(nodes), static_cast<std::uint16_t>(base_port),
+      static_cast<std::uint16_t>(amqp_base_port), static_cast<std::uint16_t>(kafka_base_port)}};
 }
 
 result<void> remember(const plan& p) {
@@ -100,7 +102,8 @@ result<void> remember(const plan& p) {
   return write_file(plan_file(p.directory), json_line({{"version", 1},
                                                        {"nodes", p.nodes},
                                                        {"base_port", p.base_port},
-                                                       {"amqp_base_port", p.amqp_base_port}}));
+                                                       {"amqp_base_port", p.amqp_base_port},
+                                                       {"kafka_base_port", p.kafka_base_port}}));
 }
 
 } // namespace waybill::cli::cluster

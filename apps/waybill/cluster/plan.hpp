@@ -11,7 +11,7 @@ namespace waybill::cli::cluster {
 
 constexpr std::uint16_t nodes_max = 9; ///< a node's ports end in the node's name
 constexpr std::uint16_t ports_per_cluster = 30;
-constexpr std::uint16_t amqp_ports_per_cluster = 10;
+constexpr std::uint16_t gateway_ports_per_cluster = 10; ///< for AMQP, and as many for Kafka
 
 /// ZooKeeper listens on `base_port`. Node N listens for clients on `base_port` + N, and for other
 /// nodes on `base_port` + 10 + N. Its HTTP port is `base_port` + 20 + N. All ports are on loopback.
@@ -22,6 +22,7 @@ struct plan {
   /// Node N listens for AMQP clients on this + N; 0: no node does. These ports lie apart, because
   /// the next cluster's begin right after `ports_per_cluster`.
   std::uint16_t amqp_base_port = 0;
+  std::uint16_t kafka_base_port = 0; ///< likewise
 };
 
 /// The programs that the processes run.
@@ -41,6 +42,8 @@ struct process_plan {
   std::uint16_t http_port = 0;  ///< where health and metrics are; 0: nowhere
   std::uint16_t amqp_port = 0;  ///< for AMQP clients; 0: none, or the caller's setting decides
   int clean_status = 0;         ///< the exit status after SIGTERM
+  std::uint16_t kafka_port = 0; ///< as `amqp_port`
+  std::vector<std::string> variables{}; ///< `NAME=VALUE`, added to our environment
 };
 
 [[nodiscard]] process_plan plan_of_zookeeper(const plan& p, const programs& with);

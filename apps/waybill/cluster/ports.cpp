@@ -16,7 +16,6 @@ namespace {
 // on). A client could take such a port just while its node restarts.
 constexpr std::uint16_t first_base = 7'420;
 constexpr std::uint16_t last_base = 32'700;
-constexpr std::uint16_t first_amqp_base = 17'670; ///< 341 clusters have room below
 
 sockaddr_in loopback_at(std::uint16_t port) {
   sockaddr_in at{};
@@ -51,11 +50,11 @@ descriptor claim(std::uint16_t base_port) {
 }
 
 /// Empty: one of the ports is taken, perhaps by this cluster for another use.
-descriptor claim_amqp(const plan& p) {
-  auto held = claim(p.amqp_base_port);
+descriptor claim_gateway(const plan& p, std::uint16_t base) {
+  auto held = claim(base);
   const auto others = ports_of(p);
   for (std::uint16_t n = 1; held && n <= p.nodes; ++n) {
-    const auto port = static_cast<std::uint16_t>(p.amqp_base_port + n);
+    const auto port = static_cast<std::uint16_t>(base + n);
     if (std::ranges::find(others, port) != others.end() || !is_free(port))
       return {};
   }
@@ -97,16 +96,17 @@ result<port_claim> port_claim::find(plan& p) {
   return failure{ec::not_found, "No ports are free for a cluster on this machine."};
 }
 
-result<port_claim> port_claim::for_amqp(plan& p) {
-  if (p.amqp_base_port != 0)
-    if (auto same = claim_amqp(p))
+result<port_claim> port_claim::for_gateway(plan& p, const gateway_ports& which) {
+  auto& base = p.*which.base;
+  if (base != 0)
+    if (auto same = claim_gateway(p, base))
       return port_claim{std::move(same)};
-  for (auto base = first_amqp_base; base <= last_base; base += amqp_ports_per_cluster) {
-    p.amqp_base_port = base;
-    if (auto held = claim_amqp(p))
+  for (base = which.first_base; base <= last_base; base += gateway_ports_per_cluster) {
+    if (auto held = claim_gateway(p, base))
       return port_claim{std::move(held)};
   }
-  return failure{ec::not_found, "No ports are free for AMQP clients on this machine."};
+  return failure{ec::not_found, std::string{"No ports are free for "} + which.protocol +
+                                    " clients on this machine."};
 }
 
 } // namespace waybill::cli::cluster

@@ -20,7 +20,8 @@ json row(const member& m) {
             {"pid", nullptr},           {"address", loopback(how.port)},
             {"nodes_address", nullptr}, {"http_address", nullptr},
             {"restarts", m.restarts()}, {"data", how.data.string()},
-            {"log", how.log.string()},  {"amqp", nullptr}};
+            {"log", how.log.string()},  {"amqp", nullptr},
+            {"kafka", nullptr}};
   if (const auto pid = m.pid())
     made["pid"] = *pid;
   if (how.nodes_port != 0)
@@ -29,6 +30,8 @@ json row(const member& m) {
     made["http_address"] = loopback(how.http_port);
   if (how.amqp_port != 0)
     made["amqp"] = loopback(how.amqp_port);
+  if (how.kafka_port != 0)
+    made["kafka"] = loopback(how.kafka_port);
   return made;
 }
 

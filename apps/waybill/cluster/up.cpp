@@ -44,12 +44,12 @@ port_claim claim_ports(context& c, plan& p, const up_options& o) {
 }
 
 /// The same as before; else free ones.
-port_claim claim_amqp_ports(context& c, plan& p) {
-  const auto before = p.amqp_base_port;
-  auto claimed = value_of(port_claim::for_amqp(p));
-  if (before != 0 && before != p.amqp_base_port)
-    c.err.note("The cluster's previous AMQP ports are in use: they now start at " +
-               std::to_string(p.amqp_base_port + 1) + ".");
+port_claim claim_gateway_ports(context& c, plan& p, const gateway_ports& which) {
+  const auto before = p.*which.base;
+  auto claimed = value_of(port_claim::for_gateway(p, which));
+  if (before != 0 && before != p.*which.base)
+    c.err.note(std::string{"The cluster's previous "} + which.protocol +
+               " ports are in use: they now start at " + std::to_string(p.*which.base + 1) + ".");
   return claimed;
 }
 
@@ -88,12 +88,17 @@ result<void> await_whole(context& c, supervisor& all, const plan& p) {
 void tell(context& c, const plan& p, const programs& with) {
   const auto servers = joined_servers(p);
   json nodes = json::array();
-  std::string urls, consoles;
+  std::string urls, consoles, brokers;
   for (std::uint16_t n = 1; n <= p.nodes; ++n) {
     const auto node = plan_of_node(p, with, n);
     nodes.push_back(json{{"name", node.name}, {"address", loopback(node.port)}, {"amqp", nullptr}});
     nodes.back()["console"] = "http://" + loopback(http_port_of(p, n));
     consoles += " http://" + loopback(http_port_of(p, n));
+    nodes.back()["kafka"] = nullptr;
+    if (node.kafka_port != 0) {
+      nodes.back()["kafka"] = loopback(node.kafka_port);
+      brokers += (brokers.empty() ? "" : ",") + loopback(node.kafka_port);
+    }
     if (node.amqp_port == 0)
       continue;
     nodes.back()["amqp"] = loopback(node.amqp_port);
@@ -101,7 +106,7 @@ void tell(context& c, const plan& p, const programs& with) {
   }
   answer(c, {{"servers", servers}, {"directory", p.directory.string()}, {"nodes", nodes}},
          "servers: " + servers + "\n" + (urls.empty() ? "" : "amqp:" + urls + "\n") +
-             "console:" + consoles + "\n");
+             "console:" + consoles + "\n" + (brokers.empty() ? "" : "kafka: " + brokers + "\n"));
   if (!c.err.shows_progress())
     return;
   c.err.note(
@@ -119,7 +124,8 @@ status up(context& c, const up_options& o) {
   const auto lock = value_of(directory_lock::take(directory));
   auto p = plan_for(directory, o);
   const auto ports = claim_ports(c, p, o);
-  const auto amqp_ports = claim_amqp_ports(c, p);
+  const auto amqp_claim = claim_gateway_ports(c, p, amqp_ports);
+  const auto kafka_claim = claim_gateway_ports(c, p, kafka_ports);
   if (const auto written = remember(p); !written)
     throw client_error{written.error()};
   supervisor all{p, with, value_of(control_server::open(directory)),
