@@ -13,7 +13,12 @@ import { counted } from "../text/units";
 type Connection = Schema["ConnectionRow"];
 type Consumer = Schema["ConsumerRow"];
 
-const protocols: Record<Connection["protocol"], string> = { native: "native", amqp: "AMQP", http: "HTTP" };
+const protocols: Record<Connection["protocol"], string> = {
+  native: "native",
+  amqp: "AMQP",
+  http: "HTTP",
+  kafka: "Kafka",
+};
 /** A screen about something else shows only so many, and links to the rest. */
 const previewRows = 20;
 

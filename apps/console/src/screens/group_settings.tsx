@@ -100,6 +100,11 @@ function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPo
   );
 }
 
+function OffsetFacts({ partitions }: { partitions: Schema["GroupPartition"][] }) {
+  const offsets = partitions.map(({ partition, committed }) => `${partition}: ${committed ?? "none"}`);
+  return <Facts of={{ Kind: "offsets, for Kafka’s consumers", "Committed offsets": offsets.join(", ") }} />;
+}
+
 function Policy({ topic, group }: Place) {
   const [round, setRound] = useState(0);
   const [trial, setTrial] = useState<Schema["FilterTrial"]>();
@@ -138,9 +143,10 @@ function Policy({ topic, group }: Place) {
       <Field label="Highest priority" name="priorities" type="number" min={0} max={255} placeholder="0 is off" />
       <SelectField label="Active consumers in a partition" name="active" of={["", "all", "one"]} />
       <Field label="Delete the group after this long without a consumer" name="expires" placeholder="1h; 0 is never" />
+      <SelectField label="Kind (offsets for Kafka’s consumers)" name="kind" of={["", "leases", "offsets"]} />
     </Action>
   );
-  const filterAction = known.data && (
+  const filterAction = known.data?.policy.kind === "leases" && (
     <ChangeFilter
       topic={topic}
       group={group}
@@ -150,7 +156,15 @@ function Policy({ topic, group }: Place) {
   );
   return (
     <Card title="Settings" aside={[filterAction, action]}>
-      <When known={known}>{({ policy }) => <PolicyFacts topic={topic} policy={policy} />}</When>
+      <When known={known}>
+        {({ policy, partitions }) =>
+          policy.kind === "offsets" ? (
+            <OffsetFacts partitions={partitions} />
+          ) : (
+            <PolicyFacts topic={topic} policy={policy} />
+          )
+        }
+      </When>
       <p role="status">{trial && trial.tried > 0 && <Trial of={trial} />}</p>
     </Card>
   );

@@ -133,8 +133,9 @@ function listed(fields: Record<string, unknown> = {}) {
 function About({ trace }: { trace: Schema["MessageTrace"] }) {
   const { message } = trace;
   const amqp = message?.amqp;
-  const isDecoded = ({ name }: Schema["ShownHeader"]) =>
-    amqp && (name === "amqp" || name === "amqp-to" || Object.keys(amqp.headers).includes(name));
+  const isDecoded = ({ name }: Schema["ShownHeader"], at: number) =>
+    (message?.kafka && at === 0 && name === "kafka") ||
+    (amqp && (name === "amqp" || name === "amqp-to" || Object.keys(amqp.headers).includes(name)));
   const header = (each: Schema["ShownHeader"]) => (
     <p>
       <Bytes of={bytesIn(each, "name")} />: <Bytes of={bytesIn(each, "value")} most={4096} />
@@ -143,7 +144,7 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
   const properties = listed(amqp?.properties);
   const headers = [
     ...listed(amqp?.headers),
-    ...(message?.headers ?? []).filter((each) => !isDecoded(each)).map(header),
+    ...(message?.headers ?? []).filter((each, at) => !isDecoded(each, at)).map(header),
   ];
   return (
     <Card title="Properties">
@@ -173,6 +174,7 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
           Exchange: amqp && (amqp.exchange === "" ? "(default)" : <Bytes of={bytesIn(amqp, "exchange")} most={255} />),
           "Routing key": amqp && <Bytes of={bytesIn(amqp, "routing_key")} most={255} />,
           "AMQP properties": properties.length > 0 && properties,
+          "Kafka record": message?.kafka && listed({ ...message.kafka }),
           Headers: headers.length > 0 && headers,
         }}
       />

@@ -20,11 +20,11 @@ import {
   skippedUndecided,
   undecidedFigure,
 } from "../parts/figures";
-import { Action, Field, numberIn, type Entered } from "../parts/forms";
+import { Action, Field, numberIn, SelectField, type Entered } from "../parts/forms";
 import { charts, History } from "../parts/history";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Pages, Table, type Column } from "../parts/table";
-import { Count, None, Size, State, Time } from "../parts/text";
+import { Count, Foreign, None, Size, State, Time } from "../parts/text";
 import { command } from "../text/foreign";
 import { counted, span } from "../text/units";
 import { Health, StoredBytes } from "./topics";
@@ -68,8 +68,14 @@ const columns: Column<Partition>[] = [
 
 function Settings({ row }: { row: Schema["TopicRow"] }) {
   const { topic, retention } = row;
-  const change = ({ replicas, ...rest }: Entered) =>
-    send("patch", "/v1/topics/{topic}", { topic }, { replicas: numberIn(replicas), ...rest });
+  const configs = Object.entries(row.kafka_configs).map(([name, value]) => `${name}=${value}`);
+  const change = ({ replicas, times, ...rest }: Entered) =>
+    send(
+      "patch",
+      "/v1/topics/{topic}",
+      { topic },
+      { replicas: numberIn(replicas), fetch_ignores_times: times ? times === "ignore" : undefined, ...rest },
+    );
   const action = (
     <Action
       label="Change"
@@ -83,6 +89,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
       <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
       <Field label="Maximum age" name="retain_age" placeholder="such as 30d" />
       <Field label="Maximum size of each partition" name="retain_bytes" placeholder="such as 10GB" />
+      <SelectField label="Delays and expiry, for Kafka’s consumers" name="times" of={["", "apply", "ignore"]} />
     </Action>
   );
   return (
@@ -91,6 +98,10 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
         of={{
           Created: <Time at={row.created} />,
           Replication: `${counted(row.replicas, "replica")}, durability ${row.durability}`,
+          Partitioner: row.partitioner,
+          "Kafka’s consumers": row.fetch_ignores_times && "ignore delays and expiry",
+          "Kafka configs": configs.length > 0 && <Foreign text={configs.join(" ")} most={4096} />,
+          Compaction: !!row.kafka_configs["cleanup.policy"]?.includes("compact") && "none: the topic is kept whole",
           "Consumed messages are deleted":
             retention.keep_ms > 0
               ? `when they are ${span(retention.keep_ms)} old`
