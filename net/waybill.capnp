@@ -180,6 +180,10 @@ interface Session {
   # replicas of other topics: they fill theirs when they are back. `local`: messages are confirmed when they are
   # on the leader's disk, before its followers have them: a failover can lose the last moments.
   # `allowSingleReplica`: else one replica is refused in a cluster.
+  createTopicWith @56 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32,
+                       minInSync :UInt32, local :Bool, allowSingleReplica :Bool, kafka :KafkaOptions)
+      -> (outcome :Done);
+  # As `createTopic`, in a finalized cluster.
   listTopics @3 () -> (outcome :TopicsOutcome);
   describeTopic @4 (name :Text) -> (outcome :TopicOutcome);
   deleteTopic @5 (name :Text) -> (outcome :Done);
@@ -265,6 +269,9 @@ interface Session {
   # Changes what is given; every partition goes by it at its next look. `replicas`: how many each partition
   # should have, `minInSync` of the topic at the least; 0: as it is. Answers when it is recorded, and which nodes
   # are to have them: those catch up and join, or go, as after `movePartition`.
+  setKafkaOptions @57 (name :Text, fetchIgnoresTimes :Int8 = -1, configs :List(KafkaConfig)) -> (outcome :Done);
+  # Changes a topic's `KafkaOptions`, in a finalized cluster. `fetchIgnoresTimes` negative: as it is. A config with an
+  # empty value is removed, and those that are not named stay.
   listNodes @22 () -> (outcome :NodesOutcome);
   # Of the cluster, as this node sees them.
   findNodes @40 () -> (outcome :NodesOutcome);
@@ -465,6 +472,7 @@ struct OpenProducerOutcome {
       # one, nobody knows.
       topicId @6 :UInt64;
       streamTarget @7 :UInt64;    # `producer` in a StreamFrame; 0: the node takes no frames
+      partitioner @8 :UInt8;      # as in KafkaOptions
     }
     error @2 :Error;
   }
@@ -816,6 +824,19 @@ struct TopicInfo {
   backlog @7 :List(GroupBacklog); # of each group, by name
   queue @8 :Data;                 # the AMQP queue that it holds, if that has another name; otherwise empty
   vhost @9 :Data;                 # of that queue
+  kafka @10 :KafkaOptions;
+}
+
+struct KafkaOptions {
+  partitioner @0 :UInt8;          # a key's partition is its hash modulo the partitions. 0: FNV-1a, 64 bit;
+                                  # 1: the low 31 bits of MurmurHash2 with the seed 0x9747b28c. It never changes
+  fetchIgnoresTimes @1 :Bool;     # Kafka's consumers get delayed and expired messages like any others
+  configs @2 :List(KafkaConfig);  # stored for Kafka's clients; 4 KiB in all
+}
+
+struct KafkaConfig {
+  name @0 :Text;
+  value @1 :Text;
 }
 
 struct GroupBacklog {
@@ -892,6 +913,7 @@ struct Policy {
   priorities @13 :Int32 = -1;     # the highest priority that counts, at most 255; 0: none
   singleActive @14 :Int8 = -1;    # 1: only one consumer at a time gets messages
   failForMs @15 :Int64 = -1;      # after `attemptsMax`, a message is retried each second until it has failed so long
+  kind @16 :Int8 = -1;            # 0: consumers settle leases; 1: they commit offsets, over Kafka's protocol
 }
 
 struct GroupInfo {
@@ -920,6 +942,7 @@ struct GroupPartitionInfo {
   undecided @16 :UInt64;          # prepared messages: neither ready, leased nor delayed
   rolledBack @17 :UInt64;         # ever
   unexamined @18 :UInt64;         # of `ready`: the filter has not seen them yet
+  committed @19 :Int64 = -1;      # the offset at which Kafka's consumers continue; negative: none
 }
 
 struct GroupsOutcome {
@@ -1410,6 +1433,7 @@ struct BrowseOutcome {
       rolledBack @10 :List(Range);
       unknown @11 :List(Range);   # prepared, and the outcome is not remembered any more
       filterErrors @12 :List(FilterError);  # ascending
+      entries @13 :List(Position);  # the entry of each chunk; empty from an older node
     }
     error @8 :Error;
   }

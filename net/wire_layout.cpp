@@ -23,6 +23,8 @@ void describe_number(slot& to, capnp::schema::Value::Reader usual) {
     return set(1, usual.getBool() ? 1 : 0);
   case wire_type::INT8:
     return set(8, static_cast<std::uint8_t>(usual.getInt8()));
+  case wire_type::UINT8:
+    return set(8, usual.getUint8());
   case wire_type::ENUM:
     return set(16, usual.getEnum());
   case wire_type::INT32:

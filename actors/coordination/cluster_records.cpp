@@ -24,6 +24,13 @@ member_record member_from(const json& from) {
           process_id{from.at("process").get<std::uint64_t>()}};
 }
 
+kafka_topic_options kafka_options_from(const json& from) {
+  return {from.value("partitioner", std::string{}) == "murmur2" ? key_partitioner::murmur2
+                                                                : key_partitioner::fnv1a,
+          from.value("fetch_ignores_times", false),
+          from.value("kafka_configs", std::map<std::string, std::string>{})};
+}
+
 template <class Record, class Read>
 result<Record> parse(std::string_view text, const char* what, Read read) {
   try {
@@ -49,17 +56,24 @@ std::string partition_key(partition_id id) {
 }
 
 std::string to_text(const topic_record& r) {
-  return json{{"id", r.id.value},
-              {"partitions", r.partitions},
-              {"created", r.created.time_since_epoch().count()},
-              {"deleted", r.deleted},
-              {"keep_ms", r.retention.keep.count()},
-              {"retain_age_ms", r.retention.age.count()},
-              {"retain_bytes", r.retention.bytes},
-              {"min_in_sync", r.min_in_sync},
-              {"durability", r.confirms == durability::local ? "local" : "replicated"},
-              {"replicas", r.replicas}}
-      .dump();
+  json text{{"id", r.id.value},
+            {"partitions", r.partitions},
+            {"created", r.created.time_since_epoch().count()},
+            {"deleted", r.deleted},
+            {"keep_ms", r.retention.keep.count()},
+            {"retain_age_ms", r.retention.age.count()},
+            {"retain_bytes", r.retention.bytes},
+            {"min_in_sync", r.min_in_sync},
+            {"durability", r.confirms == durability::local ? "local" : "replicated"},
+            {"replicas", r.replicas}};
+  // Only if set: nodes compare these texts, also with those of the previous release.
+  if (r.kafka.partitioner == key_partitioner::murmur2)
+    text["partitioner"] = "murmur2";
+  if (r.kafka.fetch_ignores_times)
+    text["fetch_ignores_times"] = true;
+  if (!r.kafka.configs.empty())
+    text["kafka_configs"] = r.kafka.configs;
+  return text.dump();
 }
 
 std::string to_text(const node_record& r) {
@@ -109,7 +123,8 @@ result<topic_record> parse_topic_record(std::string_view text) {
                         from.value("durability", std::string{"replicated"}) == "local"
                             ? durability::local
                             : durability::replicated,
-                        from.value("replicas", std::uint32_t{0})};
+                        from.value("replicas", std::uint32_t{0}),
+                        kafka_options_from(from)};
   });
 }
 

@@ -12,12 +12,28 @@ from typing import Any
 from native import logged_in, ok, option_parser, run, stored
 
 
-def partition_of(key: bytes, partitions: int) -> int:
-    """64-bit FNV-1a, which every client must use so that the messages of a key stay in one partition."""
+def fnv1a(key: bytes) -> int:
     value = 0xCBF29CE484222325
     for byte in key:
         value = (value ^ byte) * 0x100000001B3 % 2**64
-    return value % partitions
+    return value
+
+
+def murmur2(key: bytes) -> int:
+    """The low 31 bits of MurmurHash2, with the seed of Kafka's clients."""
+    def scrambled(number: int) -> int:
+        return number * 0x5BD1E995 % 2**32
+
+    value = 0x9747B28C ^ len(key)
+    for start in range(0, len(key), 4):
+        word = int.from_bytes(key[start:start + 4], "little")
+        if start + 4 <= len(key):
+            word = scrambled(word)
+            value = scrambled(value) ^ scrambled(word ^ word >> 24)
+        else:
+            value = scrambled(value ^ word)
+    value = scrambled(value ^ value >> 13)
+    return (value ^ value >> 15) % 2**31
 
 
 def receipt(topic: str, partition: int, confirmed: Any) -> str:
@@ -33,8 +49,10 @@ async def publish(options: argparse.Namespace) -> None:
         opened = await ok(session.openProducer(options.topic, f"python-{secrets.token_hex(8)}", naming="drawn",
                                                instance=secrets.randbits(63) + 1, takeOver=True))
         last = list(opened.last)  # the number of the last batch, for each partition
+        # Every client must use the topic's hash, so that the messages of a key stay in one partition.
+        hash_of = (fnv1a, murmur2)[opened.partitioner]
         for body in options.bodies:
-            partition = partition_of(options.key, len(last)) if options.key else secrets.randbelow(len(last))
+            partition = hash_of(options.key) % len(last) if options.key else secrets.randbelow(len(last))
             batch = stored.Batch.new_message(messages=[{"key": options.key, "headers": headers, "body": body}]).to_bytes()
             # A client that retries must send the same number and the same bytes. The node then stores them once.
             confirmed = await ok(opened.producer.publish(partition=partition, number=last[partition] + 1,

@@ -7,9 +7,9 @@ add_library(waybill_admin STATIC
   definitions/amqp_arguments.cpp definitions/apply.cpp definitions/definitions.cpp definitions/document.cpp
   definitions/export.cpp definitions/plan.cpp definitions/plan_amqp.cpp definitions/rabbitmq.cpp
   definitions/rabbitmq_import.cpp definitions/policy_preview.cpp definitions/route_graph.cpp
-  upgrading.cpp edges.cpp filters.cpp transactions.cpp)
+  upgrading.cpp edges.cpp filters.cpp transactions.cpp kafka_message.cpp)
 target_link_libraries(waybill_admin
   PUBLIC waybill_client waybill_limits waybill_rules $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 target_link_libraries(waybill_admin PRIVATE waybill_amqp_rules)
 waybill_units(waybill_admin COLD definitions "^definitions/"
-  HOT messages "^(amqp_message|answer_json|invisible|message_json|message_record|text)[.]")
+  HOT messages "^(amqp_message|answer_json|invisible|kafka_message|message_json|message_record|text)[.]")

@@ -57,6 +57,7 @@ WAYBILL_TABLE(dead_letter_view, "DeadLetter", contents_help,
                   WAYBILL_JSON(headers, "headers").or_absent(),
                   WAYBILL_JSON(body, "body").as_bytes().or_absent(),
                   WAYBILL_JSON(amqp_fields, "amqp").or_absent(),
+                  WAYBILL_JSON(kafka_fields, "kafka").or_absent(),
               });
 
 json letter_json(const std::string& topic, const dead_letter_info& d) {
@@ -65,7 +66,8 @@ json letter_json(const std::string& topic, const dead_letter_info& d) {
 
 json whole_letter_json(const std::string& topic, const dead_letter_info& d) {
   return json_of(dead_letter_view{message_id(topic, d.partition, d.offset), &d,
-                                  header_views(d.headers), d.body, amqp_view_of(d.headers)});
+                                  header_views(d.headers), d.body, amqp_view_of(d.headers),
+                                  kafka_view_of(d.key, d.headers, d.body)});
 }
 
 } // namespace waybill::admin

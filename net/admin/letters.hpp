@@ -42,6 +42,7 @@ struct dead_letter_view {
   std::optional<std::vector<header_view>> headers{};
   std::optional<std::string_view> body{};
   std::optional<amqp_view> amqp_fields{};
+  std::optional<kafka_view> kafka_fields{};
 };
 WAYBILL_HAS_TABLE(dead_letter_view);
 [[nodiscard]] json letter_json(const std::string& topic, const dead_letter_info& d);

@@ -26,14 +26,19 @@ value_parser length_limit_parser(std::optional<std::uint64_t>& limit,
   };
 }
 
+/// @param names by the numbers of `Enum`
+template <class Enum>
+value_parser choice_parser(std::optional<Enum>& choice, std::span<const std::string_view> names) {
+  return [&choice, names](const std::string& name) {
+    const auto found = std::ranges::find(names, name);
+    if (found != names.end())
+      choice = static_cast<Enum>(found - names.begin());
+    return found != names.end();
+  };
+}
+
 argument_list queue_arguments(policy_change& r) {
   using enum value_type;
-  const auto set_overflow = [&r](const std::string& name) {
-    const auto* const found = std::ranges::find(overflow_mode_names, name);
-    if (found != overflow_mode_names.end())
-      r.overflow = static_cast<overflow_mode>(found - overflow_mode_names.begin());
-    return found != overflow_mode_names.end();
-  };
   return {{"fail_for", duration,
            "After its attempts, retry a message until it has failed for this long; 0 is off",
            &r.fail_for},
@@ -48,13 +53,19 @@ argument_list queue_arguments(policy_change& r) {
           argument{"overflow", text,
                    "At a limit: refuse new messages, dead-letter the oldest, or "
                    "refuse-and-dead-letter the new ones"}
-              .parsed_by(set_overflow, "refuse, dead-letter or refuse-and-dead-letter")
+              .parsed_by(choice_parser(r.overflow, overflow_mode_names),
+                         "refuse, dead-letter or refuse-and-dead-letter")
               .as_option("--overflow", "MODE"),
           argument{"priorities", count, "Deliver higher priorities first, up to this one; 0 is off",
                    &r.priorities}
               .within({0, priority_max}),
           {"single_active", flag, "Deliver each partition's messages to one consumer at a time",
-           &r.single_active}};
+           &r.single_active},
+          argument{"kind", text,
+                   "Who may consume: offsets (Kafka's clients, which set this themselves) or "
+                   "leases (all others)"}
+              .parsed_by(choice_parser(r.kind, group_kind_names), "leases or offsets")
+              .as_option("--kind", "KIND")};
 }
 
 argument replicas_argument(std::uint32_t& replicas, std::string_view description) {
@@ -79,6 +90,13 @@ argument within_argument(std::optional<milliseconds>& within) {
 
 argument_list common_topic_arguments(topic_change& r) {
   using enum value_type;
+  const auto add_config = [&r](const std::string& pair) {
+    const auto equals = pair.find('=');
+    if (equals == std::string::npos || !is_valid_name(pair.substr(0, equals)))
+      return false;
+    r.kafka.configs[pair.substr(0, equals)] = pair.substr(equals + 1);
+    return true;
+  };
   return {
       {"allow_single_replica", flag,
        "Allow a single replica in a cluster; its data is lost with its node",
@@ -88,7 +106,15 @@ argument_list common_topic_arguments(topic_change& r) {
        &r.retention.age},
       {"retain_bytes", size,
        "Maximum size per partition, such as 10GB: delete the oldest messages, even if unread",
-       &r.retention.bytes}};
+       &r.retention.bytes},
+      {"fetch_ignores_times", flag,
+       "Give Kafka's consumers delayed and expired messages like any others",
+       &r.kafka.fetch_ignores_times},
+      argument{"kafka_configs", pairs,
+               "Store a config for Kafka's clients to see, without any effect; an empty value "
+               "removes it"}
+          .parsed_by(add_config, "NAME=VALUE, with a name of a-z A-Z 0-9 . _ -")
+          .as_option("--kafka-config", "NAME=VALUE")};
 }
 
 argument_list common_token_arguments(token_wish& r) {
@@ -101,6 +127,13 @@ argument_list common_token_arguments(token_wish& r) {
 }
 
 } // namespace
+
+kafka_topic_options kafka_options_of(const topic_request& request) {
+  auto configs = request.kafka.configs;
+  std::erase_if(configs, [](const auto& each) { return each.second.empty(); });
+  return {request.partitioner.value_or(key_partitioner::fnv1a),
+          request.kafka.fetch_ignores_times.value_or(false), std::move(configs)};
+}
 
 argument_list create_topic_arguments(topic_request& r) {
   using enum value_type;
@@ -124,7 +157,12 @@ argument_list create_topic_arguments(topic_request& r) {
                       "messages)",
                       &r.kept.local}
                  .one_of({"replicated", "local"})
-                 .by_default("replicated")} +
+                 .by_default("replicated"),
+             argument{"partitioner", text,
+                      "The hash that maps keys to partitions: fnv1a (default), or murmur2 as in "
+                      "Kafka's Java client; cannot be changed later"}
+                 .parsed_by(choice_parser(r.partitioner, partitioner_names), "fnv1a or murmur2")
+                 .as_option("--partitioner", "HASH")} +
          common_topic_arguments(r);
 }
 

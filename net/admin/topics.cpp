@@ -91,6 +91,8 @@ void sort_backlog(std::vector<backlog_line>& lines) {
 json backlog_json(const backlog_line& line) { return json_of(line); }
 
 topic_info change_topic(admin_api& depot, const std::string& name, const topic_change& change) {
+  if (change.sets_kafka_options())
+    depot.set_kafka_options(name, change.kafka);
   if (change.kept.replicas > 0)
     depot.set_replicas(name, change.kept.replicas, change.kept.allow_single_replica);
   if (change.sets_retention())

@@ -38,10 +38,16 @@ void sort_backlog(std::vector<backlog_line>& lines);
 struct topic_change {
   retention_change retention;
   replication_choice kept; ///< `replicas` 0: unchanged
+  kafka_topic_change kafka{};
+  [[nodiscard]] bool sets_kafka_options() const {
+    return kafka.fetch_ignores_times || !kafka.configs.empty();
+  }
   [[nodiscard]] bool sets_retention() const {
     return retention.keep || retention.age || retention.bytes;
   }
-  [[nodiscard]] bool is_empty() const { return !sets_retention() && kept.replicas == 0; }
+  [[nodiscard]] bool is_empty() const {
+    return !sets_retention() && !sets_kafka_options() && kept.replicas == 0;
+  }
 };
 /// @returns the topic afterwards
 [[nodiscard]] topic_info change_topic(admin_api& depot, const std::string& name,

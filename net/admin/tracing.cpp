@@ -99,7 +99,7 @@ std::string traced_words(const std::string& text) { return printable(text, words
 
 std::string step_text(const trace_step& s) {
   static const word_list known{
-      {"received", "received from producer {who}"},
+      {"received", "received from producer {who}{reason}"},
       {"came-back", "redriven to the group from dead letter {id}"},
       {"stored", "stored on node {who}"},
       {"committed", "committed"},
@@ -133,6 +133,10 @@ std::string step_text(const trace_step& s) {
     return "dead letter: " + failure_of(s);
   if (s.what == "skipped" && s.reason == "purged")
     return "deleted unread: the group was purged";
+  if (s.what == "delivered" && s.group.empty())
+    return filled("fetched by Kafka client {who}", s);
+  if (s.what == "acked" && !s.reason.empty())
+    return "acknowledged: the group " + traced_words(s.reason);
   auto text = filled(look_up(known, s.what), s);
   if (!s.why.empty())
     text += failure_of(s);
@@ -198,9 +202,9 @@ bool find_key(admin_api& depot, const key_wish& wish, const key_progress& goes_o
     tell(partition, found);
     return !found.newest.empty();
   };
-  const auto partitions =
-      static_cast<std::uint32_t>(depot.describe_topic(wish.topic).partitions.size());
-  const auto usual = partition_of_key(wish.key, partitions);
+  const auto topic = depot.describe_topic(wish.topic);
+  const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
+  const auto usual = partition_of_key(wish.key, partitions, topic.kafka.partitioner);
   if (is_in(usual))
     return true;
   bool is_found = false;

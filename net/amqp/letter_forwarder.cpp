@@ -111,7 +111,7 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
       return of->stays(letter.offset, bound_topic_missing(*unknown).detail);
   } else if (const auto* const topic = out_.known_topic(plain_topic_of(queue.vhost, key))) {
     way.queues.push_back(topic->as_queue);
-    partition = transfer_partition(content.key, 0, topic->partitions);
+    partition = transfer_partition(content.key, 0, topic->partitions, topic->partitioner);
   }
   if (way.queues.empty())
     return of->stays(letter.offset,
@@ -133,7 +133,7 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
         had != of->reached->end() && had->second.contains(each->topic))
       waiter->one_less();
     else if (!each->is_declared() && way.topics.contains(each->topic))
-      out_.send(each, transfer_partition(by_binding.key, 0, way.topics.at(each->topic)),
+      out_.send(each, partition_in(way.topics.at(each->topic), by_binding.key, 0),
                 {std::make_shared<arrival>(waiter, each->topic, out_.counts()), by_binding,
                  spans(given, each->terms, delay)});
     else

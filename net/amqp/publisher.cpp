@@ -1,6 +1,8 @@
 // Finds the writer of a message's queue, and asks the coordinator about a topic that is missing.
 #include "net/amqp/publisher.hpp"
 
+#include "actors/rules/delivery/transfers.hpp"
+
 namespace waybill::amqp {
 
 namespace {
@@ -71,17 +73,21 @@ void publisher::abandon(const queue_ptr& queue, std::vector<lane_message> messag
       each.waiter->failed({ec::unknown_topic, "the topic " + queue->topic + " was deleted"});
 }
 
+std::uint32_t partition_in(const bound_topic& topic, std::string_view key, std::uint32_t turn) {
+  return transfer_partition(key, turn, topic.partitions, topic.partitioner);
+}
+
 const plain_topic* publisher::known_topic(std::string_view name) const {
   const auto found = topics_.find(name);
   return found == topics_.end() ? nullptr : &found->second;
 }
 
 std::optional<std::string> publisher::add_bound_topics(route& to) const {
-  for (auto& [name, partitions] : to.topics) {
+  for (auto& [name, bound] : to.topics) {
     const auto* const topic = known_topic(name);
     if (!topic)
       return name;
-    partitions = topic->partitions;
+    bound = {topic->partitions, topic->partitioner};
     to.queues.push_back(topic->as_queue);
   }
   return std::nullopt;
@@ -105,7 +111,7 @@ task<result<void>> publisher::look_up(std::string topic) {
   if (topics_.size() >= bridge_.node().bounds.partitions.topics_max)
     topics_.clear(); // most have been deleted
   topics_[topic] = {std::make_shared<const queue_record>(std::move(found)),
-                    static_cast<std::uint32_t>(view.partitions.size())};
+                    static_cast<std::uint32_t>(view.partitions.size()), view.kafka.partitioner};
   co_return result<void>{};
 }
 

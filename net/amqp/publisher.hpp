@@ -11,7 +11,12 @@ namespace waybill::amqp {
 struct plain_topic {
   queue_ptr as_queue; ///< not declared
   std::uint32_t partitions = 1;
+  key_partitioner partitioner = key_partitioner::fnv1a;
 };
+
+/// @param turn chooses for a message without a key
+[[nodiscard]] std::uint32_t partition_in(const bound_topic& topic, std::string_view key,
+                                         std::uint32_t turn);
 
 /// A message goes to all of its route or is refused, so a binding never loses one in silence.
 [[nodiscard]] inline failure bound_topic_missing(const std::string& topic) {

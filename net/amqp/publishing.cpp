@@ -253,7 +253,8 @@ publishing::way publishing::way_from(const exchange_record& exchange,
           scope_.all.out.known_topic(is_to_topic ? plain_topic_of(scope_.client.vhost, key)
                                                  : topic_of(scope_.client.vhost, key))) {
     found.queues.push_back(topic->as_queue);
-    found.partition = transfer_partition(current_->message.key(), turns_, topic->partitions);
+    found.partition =
+        transfer_partition(current_->message.key(), turns_, topic->partitions, topic->partitioner);
   }
   return found;
 }
@@ -428,9 +429,8 @@ void publishing::start(const std::shared_ptr<publication>& what, const way& to,
   for (const auto& each : to.queues) {
     const bool is_bound = !each->is_declared() && to.topics.contains(each->topic);
     auto content = is_bound ? what->message.stored_by_binding() : what->message.stored();
-    const auto partition = is_bound
-                               ? transfer_partition(content.key, turns_, to.topics.at(each->topic))
-                               : to.partition;
+    const auto partition =
+        is_bound ? partition_in(to.topics.at(each->topic), content.key, turns_) : to.partition;
     scope_.all.out.send(
         each, partition,
         {what, std::move(content), spans(*what->given, each->terms, delay), transaction});

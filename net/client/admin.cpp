@@ -38,7 +38,8 @@ void check_policy(const policy_change& change) {
 /// `setGroup` would pass over these.
 bool needs_configure_group(const policy_change& change) {
   return change.filter || change.expires || change.max_length || change.max_bytes ||
-         change.overflow || change.priorities || change.single_active || change.fail_for;
+         change.overflow || change.priorities || change.single_active || change.fail_for ||
+         change.kind;
 }
 
 /// The contract reads negative values as "unchanged", so such a mistake would pass in silence.
@@ -81,10 +82,14 @@ std::shared_ptr<void> answer_or_throw(model::any_answer answer) {
 // ---- Topics -------------------------------------------------------------------------------------
 
 void admin_api::create_topic(const std::string& name, std::uint32_t partitions,
-                             const retention_change& retention, const replication_choice& kept) {
+                             const retention_change& retention, const replication_choice& kept,
+                             const kafka_topic_options& kafka) {
   check_retention(retention);
+  const model::create_topic_request request{name, partitions, retention, kept};
   const auto [answer, was_repeated] =
-      send(model::erased(model::create_topic_request{name, partitions, retention, kept}));
+      send(kafka == kafka_topic_options{}
+               ? model::erased(request)
+               : model::erased(model::create_topic_with_request{request, kafka}));
   if (answer)
     return;
   // An earlier attempt, whose answer was lost, may have created it.
@@ -96,6 +101,10 @@ void admin_api::create_topic(const std::string& name, std::uint32_t partitions,
 void admin_api::set_topic(const std::string& name, const retention_change& change) {
   check_retention(change);
   ask(*this, model::set_topic_request{name, change});
+}
+
+void admin_api::set_kafka_options(const std::string& name, const kafka_topic_change& change) {
+  ask(*this, model::set_kafka_options_request{name, change});
 }
 
 void admin_api::set_replicas(const std::string& name, std::uint32_t replicas, bool allow_single) {
@@ -142,6 +151,7 @@ std::vector<group_info> admin_api::list_groups(const std::string& topic) {
     each.policy.priorities = each.policy.priorities.value_or(0);
     each.policy.single_active = each.policy.single_active.value_or(false);
     each.policy.fail_for = each.policy.fail_for.value_or(milliseconds{0});
+    each.policy.kind = each.policy.kind.value_or(group_kind::leases);
   }
   return groups;
 }

@@ -40,8 +40,10 @@ public:
   virtual ~admin_api() = default;
 
   void create_topic(const std::string& name, std::uint32_t partitions,
-                    const retention_change& retention = {}, const replication_choice& kept = {});
+                    const retention_change& retention = {}, const replication_choice& kept = {},
+                    const kafka_topic_options& kafka = {});
   void set_topic(const std::string& name, const retention_change& change);
+  void set_kafka_options(const std::string& name, const kafka_topic_change& change);
   /// Sets how many replicas each partition should have. Returns when the count and the chosen nodes
   /// are recorded; `describe_topic` shows the progress.
   /// @param allow_single else one replica is refused in a cluster

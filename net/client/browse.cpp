@@ -23,7 +23,7 @@ constexpr message_offset beyond_all{std::numeric_limits<std::uint64_t>::max()};
 
 // ---- One look -----------------------------------------------------------------------------------
 
-void unpack(const model::browsed_batch& from, browsed_page& into) {
+void unpack(const model::browsed_batch& from, const log_position& entry, browsed_page& into) {
   std::vector<client_parts::read_message> contents(from.messages.size());
   if (!from.batch.empty()) {
     std::vector<std::uint32_t> positions;
@@ -45,7 +45,8 @@ void unpack(const model::browsed_batch& from, browsed_page& into) {
                              .headers = std::move(content.content_headers),
                              .body = std::move(content.body),
                              .deliver_at = content.deliver_at,
-                             .expires = content.expires});
+                             .expires = content.expires,
+                             .entry = entry});
   }
 }
 
@@ -285,8 +286,9 @@ browsed_page admin_api::browse_page(const std::string& topic, std::uint32_t part
                    ? ask(*this, request)
                    : ask(*this, model::browse_filtered_request{request, what.filter});
   browsed_page page{{}, found.first, found.next, found.end, {}, std::move(found.groups)};
-  for (const auto& each : found.batches)
-    unpack(each, page);
+  found.entries.resize(found.batches.size());
+  for (std::size_t i = 0; i < found.batches.size(); ++i)
+    unpack(found.batches[i], found.entries[i], page);
   for (auto& each : page.messages)
     add_state(each, found);
   for (const auto& [first, end] : found.gone)

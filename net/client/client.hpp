@@ -191,6 +191,8 @@ public:
   /// Another one if the topic is deleted and made again. 0: the node is older than this call.
   [[nodiscard]] std::uint64_t topic_id() const;
   [[nodiscard]] std::uint32_t partitions() const;
+  /// The topic's, for `partition_of_key`.
+  [[nodiscard]] key_partitioner partitioner() const;
   /// Sends lingering batches; returns when every message and decision so far is confirmed or given
   /// up.
   void flush();

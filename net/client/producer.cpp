@@ -183,7 +183,7 @@ std::uint32_t producer::impl::choose_partition(const outgoing_message& m) {
   if (m.partition)
     return *m.partition;
   if (!m.key.empty())
-    return partition_of_key(m.key, static_cast<std::uint32_t>(lanes_.size()));
+    return partition_of_key(m.key, static_cast<std::uint32_t>(lanes_.size()), partitioner_);
   return keyless_;
 }
 

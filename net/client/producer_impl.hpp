@@ -74,6 +74,7 @@ struct producer::impl final : std::enable_shared_from_this<impl> {
   [[nodiscard]] std::vector<last_batch> last_batches() const { return first_last_; }
   [[nodiscard]] std::vector<std::uint64_t> known_since() const { return first_since_; }
   [[nodiscard]] std::uint64_t first_topic_id() const { return first_topic_id_; }
+  [[nodiscard]] key_partitioner partitioner() const { return partitioner_; }
   [[nodiscard]] std::uint32_t partitions() const {
     return static_cast<std::uint32_t>(first_last_.size());
   }
@@ -312,6 +313,7 @@ private:
   std::vector<last_batch> first_last_;
   std::vector<std::uint64_t> first_since_;
   std::uint64_t first_topic_id_ = 0;
+  key_partitioner partitioner_ = key_partitioner::fnv1a;
   std::vector<std::uint32_t> touched_; ///< lanes with something new for the loop
   std::vector<std::uint32_t> filling_; ///< lanes that may have an open batch
   bool pump_posted_ = false;

@@ -230,6 +230,7 @@ void producer::impl::first_opened(const opening& asked, wire::OpenProducerOutcom
     l.earlier = l.known;
   }
   first_topic_id_ = ok.getTopicId();
+  partitioner_ = static_cast<key_partitioner>(ok.getPartitioner());
   core_->known.saw_topic(topic_, first_topic_id_);
   limits_ = asked.over->net->limits();
   is_ready_ = true;

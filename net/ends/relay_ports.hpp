@@ -127,6 +127,7 @@ struct opened_partition {
 struct opened_topic {
   topic_id id{};
   std::vector<opened_partition> partitions{};
+  key_partitioner partitioner = key_partitioner::fnv1a;
 };
 
 /// A note as the broker's answer names it.

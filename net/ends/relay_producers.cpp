@@ -34,7 +34,7 @@ result<producer> open_producer(client& depot, const std::string& topic, producer
 result<opened_topic> facts_of(const producer& opened) {
   const auto last = opened.last_batches();
   const auto since = opened.known_since();
-  opened_topic facts{topic_id{opened.topic_id()}};
+  opened_topic facts{topic_id{opened.topic_id()}, {}, opened.partitioner()};
   if (facts.id == topic_id{})
     return failure{ec::version_unsupported, "the node is too old for an outbox: upgrade it"};
   for (std::size_t p = 0; p < last.size(); ++p)

@@ -55,9 +55,10 @@ void term_work::take(const row_head& row, instant now) {
                                 std::to_string(partitions) + " partitions, and no number " +
                                 std::to_string(*row.part));
   }
-  auto* const l = row.part          ? &t->lanes[static_cast<std::size_t>(*row.part)]
-                  : row.key.empty() ? keyless_lane(*t, now)
-                                    : &t->lanes[partition_of_key(row.key, partitions)];
+  auto* const l = row.part ? &t->lanes[static_cast<std::size_t>(*row.part)]
+                  : row.key.empty()
+                      ? keyless_lane(*t, now)
+                      : &t->lanes[partition_of_key(row.key, partitions, t->partitioner)];
   if (!l)
     return t->behind.add(row.id);
   if (l->behind.from || !is_moving(*l, now))

@@ -137,6 +137,7 @@ private:
     ticket opening{};
     topic_id id{};
     std::vector<lane> lanes{};
+    key_partitioner partitioner = key_partitioner::fnv1a;
     passed_over behind{};
     std::size_t keyless = 0; ///< the lane whose turn it is
     instant asked{}, open_at{}, used{};

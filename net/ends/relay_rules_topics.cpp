@@ -210,6 +210,7 @@ void term_work::make_lanes(const std::string& name, topic_work& t, const opened_
         t.behind.add(*l.behind.from);
     t.lanes.assign(told.partitions.size(), lane{});
     t.id = told.id;
+    t.partitioner = told.partitioner;
   }
   for (std::size_t p = 0; p < t.lanes.size(); ++p) {
     auto& l = t.lanes[p];

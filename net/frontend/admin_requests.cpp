@@ -32,6 +32,17 @@ set_topic_call to_call(const model::set_topic_request& r) {
            .replicas = r.replicas,
            .allow_single_replica = r.allow_single_replica}};
 }
+create_topic_call to_call(const model::create_topic_with_request& r) {
+  auto call = to_call(r.topic);
+  call.wish.kafka = r.kafka;
+  return call;
+}
+set_topic_call to_call(const model::set_kafka_options_request& r) {
+  set_topic_call call{r.name, {.fetch_ignores_times = r.change.fetch_ignores_times}};
+  for (const auto& [name, value] : r.change.configs)
+    call.change.kafka_configs[name] = value.empty() ? std::nullopt : std::optional{value};
+  return call;
+}
 list_topics_call to_call(const model::list_topics_request& /*r*/) { return {}; }
 describe_topic_call to_call(const model::describe_topic_request& r) { return {r.name}; }
 delete_topic_call to_call(const model::delete_topic_request& r) { return {r.name}; }
@@ -71,6 +82,7 @@ set_group_call to_call(const model::configure_group_request& r) {
   call.change.priorities = r.policy.priorities;
   call.change.single_active = r.policy.single_active;
   call.change.fail_for = r.policy.fail_for;
+  call.change.kind = r.policy.kind;
   return call;
 }
 
@@ -368,7 +380,9 @@ constexpr route routes[]{
     by_session<model::decide_request>(), // first: it comes as often as publishes
     by_session<model::list_undecided_request>(),
     by_session<model::create_topic_request>(),
+    by_session<model::create_topic_with_request>(),
     by_session<model::set_topic_request>(),
+    by_session<model::set_kafka_options_request>(),
     by_session<model::list_topics_request>(ask_with_queues<model::list_topics_request>),
     by_session<model::describe_topic_request>(ask_with_queues<model::describe_topic_request>),
     by_session<model::delete_topic_request>(),

@@ -64,6 +64,7 @@ private:
     topic_id id;
     std::uint32_t partitions = 1;
     std::uint64_t reviews = 0; ///< of the client, when its grant was checked
+    key_partitioner partitioner = key_partitioner::fnv1a;
   };
 
   /// It may outlive its client.
@@ -127,7 +128,8 @@ private:
     if (topics_.size() >= known_topics_max)
       topics_.clear();
     co_return topics_[topic] =
-        known_topic{view.id, static_cast<std::uint32_t>(view.partitions.size()), reviews};
+        known_topic{view.id, static_cast<std::uint32_t>(view.partitions.size()), reviews,
+                    view.kafka.partitioner};
   }
 
   task<> send_waiting() {
@@ -151,7 +153,8 @@ private:
     if (const auto wait = client_.charge_published(size_of(content)); wait.count() > 0)
       what->answer_at = client_.on().now() + wait;
     auto& out = client_.on().shared_appender();
-    const partition_id where{to.id, transfer_partition(content.key, turns_++, to.partitions)};
+    const partition_id where{
+        to.id, transfer_partition(content.key, turns_++, to.partitions, to.partitioner)};
     auto* writer = out.find(where);
     if (!writer)
       writer = &out.add(where, what->topic, std::bind_front(fail_for_deleted_topic, what->topic));

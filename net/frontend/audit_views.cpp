@@ -271,6 +271,7 @@ model::browsed_batches to_model(const browsed_ptr& from) {
                               .unknown = ranges_with(*from, message_outcome::unknown)};
   for (const auto& [offset, reason] : from->filter_errors)
     page.filter_errors.push_back({offset, reason});
+  page.entries = from->entries;
   page.batches.reserve(from->found.size());
   for (const auto& each : from->found) {
     page.batches.push_back({.partition = each.partition,

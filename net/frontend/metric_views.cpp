@@ -6,8 +6,14 @@
 namespace waybill::frontend {
 
 topic_info to_model(const topic_label& from) {
-  return to_model(topic_details{
-      from.name, from.id, from.created, from.retention, from.confirms, {}, from.replicas});
+  return to_model(topic_details{from.name,
+                                from.id,
+                                from.created,
+                                from.retention,
+                                from.confirms,
+                                {},
+                                from.replicas,
+                                from.kafka});
 }
 
 node_info to_model(const node_status& from) {

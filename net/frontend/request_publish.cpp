@@ -164,7 +164,7 @@ private:
   /// other messages under the same key are refused, wherever they would go.
   task<std::optional<failure>> send_request() {
     const auto count = static_cast<std::uint32_t>(recent_->topic->partitions.size());
-    auto formed = request_.split({count, home_partition()});
+    auto formed = request_.split({count, home_partition(), recent_->topic->kafka.partitioner});
     if (!formed)
       co_return formed.error();
     batches_ = *std::move(formed);

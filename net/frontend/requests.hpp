@@ -26,6 +26,7 @@ struct request_batch {
 struct request_placement {
   std::uint32_t partitions = 0;
   std::uint32_t home = 0; ///< for messages without a key or a partition
+  key_partitioner partitioner = key_partitioner::fnv1a;
 };
 
 enum class deduplication : std::uint8_t {

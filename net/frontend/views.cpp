@@ -73,7 +73,8 @@ topic_info to_model(const topic_details& from) {
           .local = from.confirms == durability::local,
           .partitions = to_model(from.partitions),
           .replicas = from.replicas,
-          .backlog = backlog_of(from)};
+          .backlog = backlog_of(from),
+          .kafka = from.kafka};
 }
 
 model::leader_list to_model(const topic_ptr& from) {
@@ -122,7 +123,8 @@ group_info to_model(const group_details& from) {
                     .overflow = policy.overflow,
                     .priorities = policy.priorities,
                     .single_active = policy.single_active,
-                    .fail_for = policy.fail_for},
+                    .fail_for = policy.fail_for,
+                    .kind = policy.kind},
                    {}};
   for (const auto& [partition, view] : from.partitions)
     group.partitions.push_back({.partition = partition,
@@ -143,7 +145,8 @@ group_info to_model(const group_details& from) {
                                 .filtered = view.counts.filtered.count,
                                 .undecided = view.undecided,
                                 .rolled_back = view.counts.rolled_back.count,
-                                .unexamined = view.unexamined});
+                                .unexamined = view.unexamined,
+                                .committed = view.committed});
   return group;
 }
 

@@ -148,6 +148,7 @@ WAYBILL_TABLE(browsed_batches, "", "",
                   WAYBILL_WIRE(rolled_back, "rolledBack"),
                   WAYBILL_WIRE(unknown, "unknown"),
                   WAYBILL_WIRE(filter_errors, "filterErrors"),
+                  WAYBILL_WIRE(entries, "entries"),
               });
 WAYBILL_CALL(browse_request, "browseMessages",
              {

@@ -30,6 +30,16 @@ struct set_topic_request {
   std::uint32_t replicas = 0; ///< 0: unchanged
   bool allow_single_replica = false;
 };
+struct create_topic_with_request {
+  WAYBILL_ANSWERED_BY(none);
+  create_topic_request topic;
+  kafka_topic_options kafka;
+};
+struct set_kafka_options_request {
+  WAYBILL_ANSWERED_BY(none);
+  std::string name;
+  kafka_topic_change change;
+};
 struct list_topics_request {
   WAYBILL_ANSWERED_BY(std::vector<topic_info>);
 };
@@ -283,6 +293,7 @@ struct browsed_batches {
   std::vector<group_standing> groups;
   std::vector<offset_range> undecided{}, rolled_back{}, unknown{}; ///< of prepared messages
   std::vector<browse_filter_error> filter_errors{};
+  std::vector<log_position> entries{};
 };
 struct browse_request {
   WAYBILL_ANSWERED_BY(browsed_batches);

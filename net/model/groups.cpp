@@ -37,6 +37,9 @@ WAYBILL_TABLE(
                       "Only one consumer at a time gets messages"),
         WAYBILL_FIELD(fail_for, "failForMs", "fail_for_ms",
                       "A message becomes a dead letter only after it has failed for this long"),
+        WAYBILL_FIELD(kind, "kind", "kind",
+                      "Kafka's consumers commit offsets; all others settle leases")
+            .one_of("leases offsets"),
     });
 
 WAYBILL_TABLE(
@@ -67,6 +70,9 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(rolled_back, "rolledBack", "rolled_back"),
         WAYBILL_FIELD(unexamined, "unexamined", "unexamined",
                       "Of ready, those that the filter has not seen yet"),
+        WAYBILL_FIELD(committed, "committed", "committed",
+                      "The offset at which Kafka's consumers continue")
+            .or_null(),
     });
 
 WAYBILL_TABLE(group_info, "", "",

@@ -11,6 +11,9 @@ namespace waybill {
 
 using std::chrono::milliseconds;
 
+/// By the numbers of `group_kind`.
+inline constexpr std::array<std::string_view, 2> group_kind_names{"leases", "offsets"};
+
 /// Absent: unchanged, or the default.
 struct policy_change {
   std::optional<milliseconds> lease, delay, delay_max;
@@ -33,6 +36,8 @@ struct policy_change {
   std::optional<bool> single_active{};
   /// After `attempts_max`, a message is retried about once a second until it has failed so long.
   std::optional<milliseconds> fail_for{};
+  /// Kafka's clients turn a group to `offsets`. Other consumers need `leases`.
+  std::optional<group_kind> kind{};
 };
 struct group_partition_info {
   std::uint32_t partition = 0;
@@ -48,6 +53,8 @@ struct group_partition_info {
   std::uint64_t undecided = 0;   ///< prepared messages: neither ready, leased nor delayed
   std::uint64_t rolled_back = 0; ///< ever
   std::uint64_t unexamined = 0;  ///< of `ready`: the filter has not seen them yet
+  /// Where Kafka's consumers continue; none: they have not committed an offset.
+  std::optional<message_offset> committed{};
 };
 struct group_info {
   std::string name;

@@ -43,7 +43,7 @@ WAYBILL_HAS_TABLE(edge_report);
 inline constexpr const char* dead_letter_causes =
     "nack lease-expired disconnected leader-changed expired filter overflow";
 inline constexpr const char* transaction_states = "committed undecided rolled-back unknown";
-inline constexpr const char* protocol_names = "native amqp http";
+inline constexpr const char* protocol_names = "native amqp http kafka";
 inline constexpr const char* drop_reasons =
     "unroutable returned expired retention skipped purged dead-letters-purged group-deleted "
     "queue-deleted topic-deleted group-expired overflow rejected";

@@ -40,6 +40,22 @@ WAYBILL_TABLE(replication_choice, "", "",
                   WAYBILL_WIRE(allow_single_replica, "allowSingleReplica"),
               });
 
+WAYBILL_TABLE(
+    kafka_topic_options, "", "",
+    {
+        WAYBILL_FIELD(partitioner, "partitioner", "partitioner",
+                      "The hash that maps a key to its partition")
+            .one_of("fnv1a murmur2"),
+        WAYBILL_FIELD(fetch_ignores_times, "fetchIgnoresTimes", "fetch_ignores_times",
+                      "Kafka's consumers get delayed and expired messages like any others"),
+        WAYBILL_FIELD(configs, "configs", "kafka_configs", "Stored for Kafka's clients")
+            .sent_with("name value"),
+    });
+
+WAYBILL_TABLE(kafka_topic_change, "", "",
+              {WAYBILL_WIRE(fetch_ignores_times, "fetchIgnoresTimes"),
+               WAYBILL_WIRE(configs, "configs").sent_with("name value")});
+
 WAYBILL_TABLE(partition_info, "TopicPartition", "",
               {
                   WAYBILL_FIELD(number, "number", "partition"),
@@ -102,6 +118,7 @@ WAYBILL_TABLE(
                       "The AMQP queue that it holds, if that has another name")
             .or_absent(),
         WAYBILL_FIELD(vhost, "vhost", "vhost", "The virtual host of that queue").or_absent(),
+        WAYBILL_FIELD(kafka, "kafka", "*"),
     });
 
 WAYBILL_TABLE(
@@ -141,6 +158,10 @@ WAYBILL_CALL(set_topic_request, "setTopic",
                  WAYBILL_WIRE(replicas, "replicas"),
                  WAYBILL_WIRE(allow_single_replica, "allowSingleReplica"),
              });
+WAYBILL_CALL(create_topic_with_request, "createTopicWith",
+             {WAYBILL_WIRE(topic, "."), WAYBILL_WIRE(kafka, "kafka")});
+WAYBILL_CALL(set_kafka_options_request, "setKafkaOptions",
+             {WAYBILL_WIRE(name, "name"), WAYBILL_WIRE(change, ".")});
 WAYBILL_METHOD(list_topics_request, "listTopics");
 WAYBILL_CALL(describe_topic_request, "describeTopic", {WAYBILL_WIRE(name, "name")});
 WAYBILL_CALL(delete_topic_request, "deleteTopic", {WAYBILL_WIRE(name, "name")});

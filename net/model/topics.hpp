@@ -43,6 +43,13 @@ struct retention_change {
   /// Messages go, read or not, once their partition has this many newer bytes.
   std::optional<std::uint64_t> bytes{};
 };
+/// By the numbers of `key_partitioner`.
+inline constexpr std::array<std::string_view, 2> partitioner_names{"fnv1a", "murmur2"};
+/// A change of `kafka_topic_options`. What it does not name stays.
+struct kafka_topic_change {
+  std::optional<bool> fetch_ignores_times{};
+  std::map<std::string, std::string> configs{}; ///< an empty value removes the config
+};
 /// How a cluster replicates a new topic.
 struct replication_choice {
   std::uint32_t replicas = 0;    ///< 0: the cluster's default, 3
@@ -75,6 +82,7 @@ struct topic_info {
   /// The AMQP queue whose messages it holds, and its virtual host. Both are empty unless the queue
   /// has another name than the topic.
   std::string queue{}, vhost{};
+  kafka_topic_options kafka{};
 };
 /// The messages to purge from one partition.
 struct purge_choice {

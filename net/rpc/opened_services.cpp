@@ -76,6 +76,7 @@ public:
           ok.setProducer(thisCap());
           ok.setStreamTarget(target_.id());
           write_places(ok, opened->partitions);
+          ok.setPartitioner(static_cast<std::uint8_t>(opened->partitioner));
           ok.setTopicId(opened->topic.value);
         }));
     return reply.promise();

@@ -1,4 +1,4 @@
-// Names, message ids and receipts as text, and the one way from a key to its partition.
+// Names, message ids and receipts as text, and the ways from a key to its partition.
 #include "storage/model/types.hpp"
 
 #include "storage/model/assert.hpp"
@@ -39,6 +39,26 @@ std::optional<Number> whole_number(std::string_view text, int base = 10) {
   if (error != std::errc{} || end != text.data() + text.size())
     return std::nullopt;
   return value;
+}
+
+/// Austin Appleby's MurmurHash2, 32 bit, with the seed that Kafka's clients use.
+std::uint32_t murmur2_of(std::string_view key) noexcept {
+  constexpr std::uint32_t seed = 0x9747b28c, factor = 0x5bd1e995;
+  const auto little_endian = [](std::string_view bytes) {
+    std::uint32_t word = 0;
+    for (std::size_t i = 0; i < bytes.size(); ++i)
+      word |= std::uint32_t{static_cast<unsigned char>(bytes[i])} << (8 * i);
+    return word;
+  };
+  auto hash = seed ^ static_cast<std::uint32_t>(key.size());
+  for (; key.size() >= 4; key.remove_prefix(4)) {
+    const auto word = little_endian(key.substr(0, 4)) * factor;
+    hash = (hash * factor) ^ ((word ^ (word >> 24)) * factor);
+  }
+  if (!key.empty())
+    hash = (hash ^ little_endian(key)) * factor;
+  hash = (hash ^ (hash >> 13)) * factor;
+  return hash ^ (hash >> 15);
 }
 
 } // namespace
@@ -136,6 +156,13 @@ std::uint32_t partition_of_key(std::string_view key, std::uint32_t partitions) n
     hash *= 0x100000001b3;
   }
   return static_cast<std::uint32_t>(hash % partitions);
+}
+
+std::uint32_t partition_of_key(std::string_view key, std::uint32_t partitions,
+                               key_partitioner by) noexcept {
+  WAYBILL_ASSERT(partitions > 0);
+  return by == key_partitioner::murmur2 ? (murmur2_of(key) & 0x7fff'ffff) % partitions
+                                        : partition_of_key(key, partitions);
 }
 
 shared_bytes shared_bytes::prefixed(std::string_view head) && {

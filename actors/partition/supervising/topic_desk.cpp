@@ -4,6 +4,7 @@
 #include "actors/partition/supervising/supervisor_state.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "actors/rules/replication/spread.hpp"
+#include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
 #include <random>
@@ -15,6 +16,7 @@ namespace {
 
 constexpr std::uint32_t replicas_default = 3;
 constexpr std::uint32_t min_in_sync_default = 2;
+constexpr std::size_t kafka_configs_bytes_max = 4'096; ///< of one topic's names and values
 
 topic_id draw_topic_id() {
   std::random_device source;
@@ -26,6 +28,37 @@ retention_settings changed_retention(retention_settings now, const retention_upd
   now.age = change.age.value_or(now.age);
   now.bytes = change.bytes.value_or(now.bytes);
   return now;
+}
+
+kafka_topic_options changed_kafka_options(kafka_topic_options now, const topic_update& change) {
+  now.fetch_ignores_times = change.fetch_ignores_times.value_or(now.fetch_ignores_times);
+  for (const auto& [name, value] : change.kafka_configs)
+    if (value)
+      now.configs[name] = *value;
+    else
+      now.configs.erase(name);
+  return now;
+}
+
+std::optional<failure> check_kafka_options(const kafka_topic_options& options,
+                                           const node_context& node) {
+  if (options != kafka_topic_options{} && !node.is_finalized())
+    return needs_finalize("a topic with settings for Kafka's clients");
+  if (options.partitioner > key_partitioner::murmur2)
+    return failure{ec::bad_argument, "a topic's partitioner must be fnv1a or murmur2"};
+  std::size_t bytes = 0;
+  for (const auto& [name, value] : options.configs) {
+    if (!is_valid_name(name) || !is_utf8(value))
+      return failure{ec::bad_argument, "a topic's Kafka config needs a name of 1 to 128 characters "
+                                       "of a-z A-Z 0-9 . _ -, and a value in UTF-8"};
+    bytes += name.size() + value.size();
+  }
+  if (bytes > kafka_configs_bytes_max)
+    return failure{ec::limit_reached, "the topic's Kafka configs would have " +
+                                          std::to_string(bytes) + " bytes, more than " +
+                                          std::to_string(kafka_configs_bytes_max) +
+                                          ": remove some"};
+  return std::nullopt;
 }
 
 } // namespace
@@ -96,6 +129,8 @@ std::optional<failure> topic_desk::check_create(const std::string& name,
                                           " partitions, more than " +
                                           "partitions.partitions-total-max (" +
                                           std::to_string(most.partitions_total_max) + ") allows"};
+  if (auto why = check_kafka_options(wish.kafka, *all_.scope.node))
+    return why;
   return check_replicas(wish);
 }
 
@@ -156,7 +191,8 @@ void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void
                             .retention = changed_retention({}, wish.retention),
                             .min_in_sync = wish.min_in_sync,
                             .confirms = wish.confirms,
-                            .replicas = wish.replicas};
+                            .replicas = wish.replicas,
+                            .kafka = wish.kafka};
   if (auto why = objection_to(record.retention))
     return answer(failure{ec::bad_argument, *std::move(why)});
   all_.topics.reserve(name, record);
@@ -255,6 +291,9 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
     return failure{ec::overloaded, "the topic is being changed; try again"};
   if (auto why = objection_to(changed_retention(t.record.retention, change.retention)))
     return failure{ec::bad_argument, *std::move(why)};
+  if (const auto next = changed_kafka_options(t.record.kafka, change); next != t.record.kafka)
+    if (auto why = check_kafka_options(next, *all_.scope.node))
+      return why;
   if (change.replicas == 0)
     return std::nullopt;
   if (all_.scope.is_clustered() && change.replicas < t.record.min_in_sync)
@@ -278,6 +317,7 @@ void topic_desk::set(const std::string& name, const topic_update& change, answer
       name, t->record.id,
       [change](topic_record& r) {
         r.retention = changed_retention(r.retention, change.retention);
+        r.kafka = changed_kafka_options(r.kafka, change);
         r.replicas = change.replicas == 0 ? r.replicas : change.replicas;
       },
       [this, name, answer, change](const result<void>& written) {

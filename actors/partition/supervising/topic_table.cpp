@@ -64,6 +64,7 @@ topic_ptr topic_table::view_of(topic& t) {
   view->min_in_sync = t.record.min_in_sync;
   view->confirms = t.record.confirms;
   view->replicas = t.record.replicas;
+  view->kafka = t.record.kafka;
   for (const auto& each : t.partitions)
     view->partitions.push_back(each.place());
   return t.view = std::move(view);

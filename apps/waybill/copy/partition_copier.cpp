@@ -156,7 +156,8 @@ void partition_copier::expect_same_log(const browsed_page& page) {
 
 partition_copier::routed partition_copier::route(std::vector<browsed_message> messages) {
   const partition_counts counts{static_cast<std::uint32_t>(job_.from.partitions.size()),
-                                static_cast<std::uint32_t>(lanes_.size())};
+                                static_cast<std::uint32_t>(lanes_.size()),
+                                job_.from.kafka.partitioner, job_.to.kafka.partitioner};
   std::map<std::uint32_t, std::vector<browsed_message>> fresh;
   for (auto& each : messages) {
     const auto to = target_partition(each, counts);

@@ -11,10 +11,13 @@ namespace waybill::cli::copying {
 
 struct partition_counts {
   std::uint32_t source = 1, target = 1;
+  key_partitioner source_partitioner = key_partitioner::fnv1a;
+  key_partitioner target_partitioner = key_partitioner::fnv1a;
 };
 
 /// The same in every run, since a later run relies on it to skip messages. Between topics with as
-/// many partitions a message keeps its partition. Otherwise its key chooses, as for any producer.
+/// many partitions and the same partitioner a message keeps its partition. Otherwise its key
+/// chooses, as for any producer.
 [[nodiscard]] std::uint32_t target_partition(const browsed_message& m, partition_counts counts);
 
 /// Key, headers, body and times, as they are.

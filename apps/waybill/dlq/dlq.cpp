@@ -107,7 +107,7 @@ status list(context& c, const settings& s) {
 }
 
 std::string letter_text(const settings& s, const std::string& queue, const dead_letter_info& d) {
-  const header_rows rows{d.headers};
+  const header_rows rows{d.key, d.headers, d.body};
   const std::size_t column = rows.exchange ? 12 : 10;
   std::string text;
   const auto add_row = [&](std::string title, const std::string& value) {

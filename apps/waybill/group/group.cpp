@@ -60,6 +60,8 @@ std::string queueing_text(const policy_change& p) {
 }
 
 std::string policy_text(const policy_change& p) {
+  if (p.kind == group_kind::offsets)
+    return "kind offsets, for Kafka's consumers; all others need `waybill group set --kind leases`";
   return "lease " + to_string(p.lease.value_or(milliseconds{0})) + " to acknowledge, " +
          counted(p.attempts_max.value_or(0), "attempt") + ", retry delay " +
          to_string(p.delay.value_or(milliseconds{0})) + " growing by factor " +
@@ -110,6 +112,7 @@ status list(context& c, const group_settings& s) {
            {"FILTERED", align::right, overlong::goes_on, true},
            {"UNDECIDED", align::right, overlong::goes_on, true}}};
   std::string lines, filters;
+  std::vector<std::string> kafka_groups;
   for (const auto& group : groups) {
     lines += json_line(group_json(s.topic, group));
     const auto all = sum_of(group);
@@ -117,8 +120,14 @@ status list(context& c, const group_settings& s) {
            grouped(all.acked), grouped(all.dead), grouped(all.consumers), grouped(all.filtered),
            grouped(all.undecided)});
     filters += filter_line(group, "Filter of " + group.name);
+    if (group.policy.kind == group_kind::offsets)
+      kafka_groups.push_back(group.name);
   }
-  const auto text = t.text() + (filters.empty() ? "" : "\n") + filters;
+  const auto notes =
+      filters + (kafka_groups.empty()
+                     ? ""
+                     : paragraph("Kafka groups (kind offsets): " + joined(kafka_groups, ", ")));
+  const auto text = t.text() + (notes.empty() ? "" : "\n") + notes;
   print(c.json_wanted ? lines : t.empty() ? "No groups.\n" : text);
   return status::done;
 }
@@ -145,6 +154,13 @@ std::string unread_text(const std::string& topic, const group_info& group) {
   return text.empty() ? text : "\n" + text;
 }
 
+/// Kafka's consumers block no keys, so that column has their offset instead.
+std::string last_column(const group_info& group, const group_partition_info& p) {
+  if (group.policy.kind != group_kind::offsets)
+    return grouped(p.behind);
+  return p.committed ? grouped(p.committed->value) : "-";
+}
+
 status describe(context& c, const group_settings& s) {
   client depot = c.connect();
   const auto group = find_group(depot, s.topic, s.group);
@@ -155,10 +171,10 @@ status describe(context& c, const group_settings& s) {
            {"ACKED", align::right},
            {"DEAD", align::right},
            {"CONSUMERS", align::right},
-           {"BLOCKED", align::right}}};
+           {group.policy.kind == group_kind::offsets ? "OFFSET" : "BLOCKED", align::right}}};
   for (const auto& p : group.partitions)
     t.add({std::to_string(p.partition), group_lag_text(p), grouped(p.leased), grouped(p.delayed),
-           grouped(p.acked), grouped(p.dead), grouped(p.consumers), grouped(p.behind)});
+           grouped(p.acked), grouped(p.dead), grouped(p.consumers), last_column(group, p)});
   answer(c, group_json(s.topic, group),
          "Group " + group.name + " of topic " + s.topic + ":\n" +
              paragraph(policy_text(group.policy) + ".") + filter_line(group, "Filter") + "\n" +

@@ -291,7 +291,7 @@ std::uint32_t numbered_sender::partition_of(const numbered_line& line) {
   const auto key =
       envelope_.read ? envelope_.read(line.body).key : std::string{envelope_.key_of(line)};
   if (!key.empty())
-    return partition_of_key(key, partitions);
+    return partition_of_key(key, partitions, producer_.partitioner());
   constexpr batch_cutter::options rule;
   const bool have_keys = line.key || envelope_.key_field > 0 || envelope_.read;
   const auto at = have_keys ? line.number : lines_without_key_++ / rule.block_lines;

@@ -76,6 +76,22 @@ std::string retention_text(const retention_change& r) {
   return text;
 }
 
+/// Empty: all options have their defaults.
+std::string kafka_options_text(const kafka_topic_options& options) {
+  std::string text;
+  if (options.partitioner == key_partitioner::murmur2)
+    text += paragraph("Keys are partitioned by murmur2, as in Kafka's Java client.");
+  if (options.fetch_ignores_times)
+    text += paragraph("Kafka's consumers get delayed and expired messages like any others.");
+  std::vector<std::string> configs;
+  for (const auto& [name, value] : options.configs) {
+    configs.push_back(printable(name, 128) + "=" + printable(value, 200));
+    if (name == "cleanup.policy" && value.find("compact") != std::string::npos)
+      text += paragraph("It is kept whole, not compacted: a key's older messages stay on disk.");
+  }
+  return text + (configs.empty() ? "" : paragraph("Kafka configs: " + joined(configs, " ")));
+}
+
 status keep_existing(context& c, const topic_info& topic, const topic_request& request) {
   const auto other = differences(request, topic);
   answer(c, created_json(topic),
@@ -90,13 +106,13 @@ status create(context& c, const topic_settings& s) {
   if (s.if_not_exists && !create_topic_if_missing(depot, s.name, s))
     return keep_existing(c, depot.describe_topic(s.name), s);
   if (!s.if_not_exists)
-    depot.create_topic(s.name, s.partitions, s.retention, s.kept);
+    depot.create_topic(s.name, s.partitions, s.retention, s.kept, kafka_options_of(s));
   const auto made = depot.describe_topic(s.name);
   const auto replicas = first_replicas(made);
   answer(c, created_json(made),
          "Topic " + s.name + " is ready, with " + counted(s.partitions, "partition") +
              (replicas > 1 ? " and " + counted(replicas, "replica") + " per partition" : "") +
-             ".\n" + retention_text(made.retention));
+             ".\n" + retention_text(made.retention) + kafka_options_text(made.kafka));
   return status::done;
 }
 
@@ -133,13 +149,15 @@ status set(context& c, const topic_settings& s) {
         " --follow`."};
   }
   if (s.is_empty())
-    throw usage_error{"nothing to set: use --replicas, --keep, --retain-age or --retain-bytes"};
+    throw usage_error{"nothing to set: use --replicas, --keep, --retain-age, --retain-bytes, "
+                      "--fetch-ignores-times or --kafka-config"};
   client depot = c.connect();
   const auto now = change_topic(depot, s.name, s);
   const auto text = retention_text(now.retention) + taken_early(now);
   answer(c, changed_json(now),
          "Topic " + s.name + " was updated.\n" + (s.kept.replicas > 0 ? placed_text(now) : "") +
-             (text.empty() ? "Messages are kept until every group has settled them.\n" : text));
+             (text.empty() ? "Messages are kept until every group has settled them.\n" : text) +
+             kafka_options_text(now.kafka));
   return status::done;
 }
 
@@ -222,7 +240,8 @@ status describe(context& c, const topic_settings& s) {
                   ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
                   : "") +
              (topic.local ? paragraph(on_local) : "") + retention_text(topic.retention) +
-             taken_early(topic) + transactions_text(topic) + "\n" + t.text() + details);
+             taken_early(topic) + kafka_options_text(topic.kafka) + transactions_text(topic) +
+             "\n" + t.text() + details);
   return status::done;
 }
 
@@ -257,7 +276,8 @@ constexpr const char* on_retention =
     "deleted, and `waybill audit` counts them.\n";
 
 void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topic_settings>& s) {
-  auto* change = topic.add_subcommand("set", "Change a topic's replica count and retention");
+  auto* change =
+      topic.add_subcommand("set", "Change a topic's replicas, retention and Kafka settings");
   change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   add_arguments(*change, set_topic_arguments(*s));
   change

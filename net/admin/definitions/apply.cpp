@@ -114,7 +114,8 @@ void create_with_groups(admin_api& cluster, const topic_with_groups& wanted) {
   if (!wanted.groups.empty())
     at_first.keep = std::max(keep, age > milliseconds{0} ? std::min(age, keep_for_new_groups)
                                                          : keep_for_new_groups);
-  cluster.create_topic(wanted.topic.name, request.partitions, at_first, request.kept);
+  cluster.create_topic(wanted.topic.name, request.partitions, at_first, request.kept,
+                       kafka_options_of(request));
   if (!wanted.groups.empty())
     finish_topic(cluster, wanted);
 }
@@ -273,7 +274,8 @@ std::string change_text(const planned_change& change) {
 bool create_topic_if_missing(admin_api& cluster, const std::string& name,
                              const topic_request& request) {
   try {
-    cluster.create_topic(name, request.partitions, request.retention, request.kept);
+    cluster.create_topic(name, request.partitions, request.retention, request.kept,
+                         kafka_options_of(request));
     return true;
   } catch (const client_error& e) {
     if (e.code() != ec::topic_exists)

@@ -17,6 +17,8 @@ void add_topic(definitions& to, const topic_info& topic, const cluster_state& st
   const bool is_queue = queue_topics.contains(topic.name);
   topic_definition made{topic.name, {}, !is_queue, !is_queue};
   const auto& retention = made.request.retention = topic.retention;
+  made.request.kafka = {topic.kafka.fetch_ignores_times, topic.kafka.configs};
+  made.request.partitioner = topic.kafka.partitioner;
   if (!is_queue) {
     made.request.partitions = static_cast<std::uint32_t>(topic.partitions.size());
     made.request.kept.local = topic.local;
@@ -26,7 +28,7 @@ void add_topic(definitions& to, const topic_info& topic, const cluster_state& st
     made.request.kept = {replicas_of(topic), topic.partitions.front().min_in_sync, topic.local,
                          replicas_of(topic) == 1};
   if (!is_queue || retention.keep > milliseconds{0} || retention.age > milliseconds{0} ||
-      retention.bytes > std::uint64_t{0})
+      retention.bytes > std::uint64_t{0} || topic.kafka != kafka_topic_options{})
     to.topics.push_back(std::move(made));
   std::map<std::string, policy_change> groups;
   for (const auto& each : topic.backlog)
@@ -58,6 +60,13 @@ json definition_json(const topic_definition& topic) {
   object.update(json{{"keep", duration_json(request.retention.keep)},
                      {"retain_age", duration_json(request.retention.age)},
                      {"retain_bytes", request.retention.bytes.value_or(0)}});
+  // Only if set, so that a cluster which is not finalized takes every other export.
+  if (request.partitioner == key_partitioner::murmur2)
+    object["partitioner"] = "murmur2";
+  if (request.kafka.fetch_ignores_times.value_or(false))
+    object["fetch_ignores_times"] = true;
+  for (const auto& [name, value] : request.kafka.configs)
+    object["kafka_configs"][name] = value;
   return object;
 }
 
@@ -90,6 +99,8 @@ json definition_json(const group_definition& group) {
     object["priorities"] = *policy.priorities;
   if (policy.single_active.value_or(false))
     object["single_active"] = true;
+  if (policy.kind == group_kind::offsets)
+    object["kind"] = "offsets";
   return object;
 }
 

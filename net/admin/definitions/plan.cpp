@@ -25,6 +25,12 @@ std::string value_text(std::uint64_t value) {
 std::string value_text(overflow_mode value) {
   return std::string{overflow_mode_names.at(static_cast<std::size_t>(value))};
 }
+std::string value_text(group_kind value) {
+  return std::string{group_kind_names.at(static_cast<std::size_t>(value))};
+}
+std::string value_text(key_partitioner value) {
+  return std::string{partitioner_names.at(static_cast<std::size_t>(value))};
+}
 std::string value_text(std::uint32_t value) { return std::to_string(value); }
 std::string value_text(double value) { return json(value).dump(); }
 std::string value_text(const std::string& value) { return json(printable(value, 200)).dump(); }
@@ -61,6 +67,8 @@ sentences fixed_differences(const topic_definition& wanted, const topic_info& no
   if (wanted.has_durability && request.kept.local != now.local)
     found.emplace_back(now.local ? "durability: local -> replicated"
                                  : "durability: replicated -> local");
+  auto partitioner = request.partitioner;
+  compare("partitioner", partitioner, {now.kafka.partitioner}, found);
   return found;
 }
 
@@ -84,6 +92,14 @@ planned_change topic_update(topic_definition wanted, const topic_info& now) {
   compare("keep", retention.keep, now.retention.keep, change.details);
   compare("retain_age", retention.age, now.retention.age, change.details);
   compare("retain_bytes", retention.bytes, now.retention.bytes, change.details);
+  auto& kafka = wanted.request.kafka;
+  compare("fetch_ignores_times", kafka.fetch_ignores_times, {now.kafka.fetch_ignores_times},
+          change.details);
+  auto configs = now.kafka.configs;
+  for (const auto& [name, value] : kafka.configs)
+    if (value != configs[name])
+      change.details.push_back("kafka_configs." + name + ": " + value_text(configs[name]) + " -> " +
+                               value_text(value));
   change.request = std::move(wanted);
   return change;
 }
@@ -154,6 +170,7 @@ planned_change group_update(group_definition wanted, const policy_change& now) {
   compare("priorities", policy.priorities, {now.priorities.value_or(0)}, change.details);
   compare("single_active", policy.single_active, {now.single_active.value_or(false)},
           change.details);
+  compare("kind", policy.kind, {now.kind.value_or(group_kind::leases)}, change.details);
   change.can_drop_messages =
       !policy.filter.value_or("").empty() || is_tighter(policy.expires, now.expires);
   change.request = std::move(wanted);

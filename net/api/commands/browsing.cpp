@@ -40,6 +40,7 @@ public:
       expect_contents(c);
     c.by()->require({need::kind::read, topic_});
     const auto topic = c.depot().describe_topic(topic_);
+    partitioner_ = topic.kafka.partitioner;
     read_from(topic);
     choose_partitions(topic);
     if (const auto after = c.text("after"))
@@ -239,7 +240,8 @@ private:
   /// partition, and do not wait for the others.
   bool is_next_known() {
     if (key_)
-      fill(partitions_[partition_of_key(*key_, static_cast<std::uint32_t>(partitions_.size()))]);
+      fill(partitions_[partition_of_key(*key_, static_cast<std::uint32_t>(partitions_.size()),
+                                        partitioner_)]);
     while (const auto lacking = merge_.lacks())
       if (!fill(partitions_[*lacking]))
         return key_.has_value();
@@ -292,6 +294,7 @@ private:
   const call& c_;
   const std::string topic_ = c_.name("topic");
   const std::optional<std::string> key_ = c_.text("key");
+  key_partitioner partitioner_ = key_partitioner::fnv1a;
   const std::string expression_ = expression_in(c_); ///< empty: none
   const message_filter filter_{c_};
   const std::chrono::steady_clock::time_point until_ =

@@ -37,7 +37,8 @@ void expect_contents(const call& c) {
 
 json without_hidden(const call& c, json object) {
   if (!c.node().shows_bodies)
-    for (const auto* name : {"key", "key_base64", "headers", "body", "body_base64", "amqp"})
+    for (const auto* name :
+         {"key", "key_base64", "headers", "body", "body_base64", "amqp", "kafka"})
       object.erase(name);
   return object;
 }

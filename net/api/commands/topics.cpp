@@ -30,7 +30,8 @@ reply set_topic(call& c) {
   admin::topic_change change;
   c.read(admin::set_topic_arguments(change));
   if (change.is_empty())
-    throw bad_argument("nothing to set: give replicas, keep, retain_age or retain_bytes");
+    throw bad_argument("nothing to set: give replicas, keep, retain_age, retain_bytes, "
+                       "fetch_ignores_times or kafka_configs");
   return admin::changed_json(admin::change_topic(c.depot(), c.name("topic"), change));
 }
 

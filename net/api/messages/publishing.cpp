@@ -60,13 +60,13 @@ struct parsed_messages {
 
 result<std::vector<request_batch>> split(const parsed_messages& messages,
                                          frontend::request_placement placement) {
-  const auto [count, home] = placement;
+  const auto [count, home, partitioner] = placement;
   std::vector<request_batch> batches{{home}};
   std::map<std::uint32_t, std::size_t> found{{home, 0}};
   for (std::size_t position = 0; position < messages.content.all.size(); ++position) {
     const auto& m = messages.content.all[position];
     const auto partition =
-        m.partition.value_or(m.key.empty() ? home : partition_of_key(m.key, count));
+        m.partition.value_or(m.key.empty() ? home : partition_of_key(m.key, count, partitioner));
     if (partition >= count)
       return failure{ec::unknown_partition,
                      "topic \"" + messages.topic + "\" has partitions 0 to " +

@@ -62,7 +62,9 @@ TEST_CASE("every administrative method has tables that fit the schema") {
   for (const auto each : capnp::Schema::from<session>().getMethods())
     left.insert(each.getProto().getName().cStr());
   for (const auto* const call : {&create_topic_request::call,
+                                 &create_topic_with_request::call,
                                  &set_topic_request::call,
+                                 &set_kafka_options_request::call,
                                  &list_topics_request::call,
                                  &describe_topic_request::call,
                                  &delete_topic_request::call,

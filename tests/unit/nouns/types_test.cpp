@@ -148,6 +148,27 @@ TEST_CASE("a key's partition is the published FNV-1a of its bytes, modulo the pa
   CHECK(partition_of_key("\xff", 1'000'003) != partition_of_key("\x7f", 1'000'003));
 }
 
+TEST_CASE("murmur2 gives a key the partition that Kafka's clients choose", "[nouns]") {
+  // Computed by kafka-python 2.0.2.
+  const std::vector<std::pair<std::string, std::uint32_t>> known = {
+      {"", 0x106e08d9},
+      {"a", 0xa2d0b27c},
+      {"ab", 0x12d8262a},
+      {"abc", 0x1c94221b},
+      {"abcd", 0xb11ab5f4},
+      {"order-17", 0x5d7aa5f1},
+      {"customer-4711", 0xe9d6299c},
+      {"\xff\xfe\x80\x81\xf0\xf1\xf2", 0xe67ddd41}};
+  for (const auto& [key, hash] : known)
+    for (const std::uint32_t partitions : {1u, 7u, 4294967295u}) {
+      CAPTURE(key, partitions);
+      CHECK(partition_of_key(key, partitions, key_partitioner::murmur2) ==
+            (hash & 0x7fff'ffff) % partitions);
+      CHECK(partition_of_key(key, partitions, key_partitioner::fnv1a) ==
+            partition_of_key(key, partitions));
+    }
+}
+
 TEST_CASE("the codes of errors have the names and numbers of the clients' contract", "[nouns]") {
   const auto enumerants = capnp::Schema::from<wire::ErrorCode>().getEnumerants();
   REQUIRE(enumerants.size() == static_cast<unsigned>(ec::queue_full) + 1);
