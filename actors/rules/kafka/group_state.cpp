@@ -1,0 +1,144 @@
+// The bytes of a group's record, and of what consumers tell each other.
+#include "actors/rules/kafka/group_state.hpp"
+
+#include "actors/rules/amqp/names.hpp"
+#include "actors/rules/kafka/wire.hpp"
+#include "storage/model/bytes.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+constexpr std::uint8_t group_record_version = 1;
+
+void encode_member(byte_writer& out, const group_member& member) {
+  for (const auto* each :
+       {&member.instance, &member.client_id, &member.address, &member.user, &member.assignment})
+    out.text(*each);
+  for (const auto each : {member.session_timeout, member.rebalance_timeout})
+    out.u32(static_cast<std::uint32_t>(each.count()));
+  out.varint(member.protocols.size());
+  for (const auto& each : member.protocols) {
+    out.text(each.name);
+    out.text(each.bytes);
+  }
+}
+
+void decode_member(byte_reader& in, group_member& member) {
+  for (auto* each :
+       {&member.instance, &member.client_id, &member.address, &member.user, &member.assignment})
+    *each = in.text();
+  for (auto* each : {&member.session_timeout, &member.rebalance_timeout})
+    *each = milliseconds{in.u32()};
+  for (auto left = in.varint(); left > 0 && in.good(); --left)
+    member.protocols.push_back({std::string{in.text()}, std::string{in.text()}});
+}
+
+} // namespace
+
+const std::string* group_member::metadata(std::string_view protocol) const {
+  for (const auto& each : protocols)
+    if (each.name == protocol)
+      return &each.bytes;
+  return nullptr;
+}
+
+topic_names group_member::topics() const {
+  auto all = topics_named_in(assignment, consumer_bytes::assignment);
+  if (!protocols.empty())
+    all.merge(topics_named_in(protocols.front().bytes));
+  return all;
+}
+
+std::size_t group_member::bytes() const {
+  // The id begins with the instance id or the client id.
+  auto sum = 64 + 2 * (instance.size() + client_id.size()) + address.size() + user.size() +
+             assignment.size();
+  for (const auto& each : protocols)
+    sum += 6 + each.name.size() + each.bytes.size();
+  return sum;
+}
+
+std::size_t group_state::bytes() const {
+  auto sum = 256 + id.size() + protocol_type.size() + protocol.size() + leader.size();
+  for (const auto& each : topics)
+    sum += 2 + each.size();
+  for (const auto& [member_id, each] : members)
+    sum += each.bytes();
+  return sum;
+}
+
+std::string group_name_of(std::string_view id) {
+  if (is_valid_name(id))
+    return std::string{id};
+  std::string name = "kafka.";
+  for (const char each : id.substr(0, 80))
+    name += each == '.' || is_valid_name({&each, 1}) ? each : '_';
+  return name + "." + amqp::digest_text(id).substr(0, 24);
+}
+
+std::string group_key_of(std::string_view id) {
+  return std::string{group_prefix} + amqp::digest_text(group_name_of(id));
+}
+
+topic_names topics_named_in(std::string_view bytes, consumer_bytes kind) {
+  reader in{bytes, {}};
+  in.int16(); // later versions only add fields at the end
+  topic_names names;
+  for (auto left = in.count(); left > 0 && in.good(); --left) {
+    if (const auto name = in.text(); is_valid_name(name))
+      names.emplace(name);
+    if (kind == consumer_bytes::assignment)
+      for (auto partitions = in.count(); partitions > 0; --partitions)
+        in.int32();
+  }
+  return in.good() ? names : topic_names{};
+}
+
+std::string encode_group(const group_state& state) {
+  std::string record;
+  byte_writer out{record};
+  out.u8(group_record_version);
+  for (const auto* each :
+       {&state.id, &state.protocol_type, &state.owner, &state.protocol, &state.leader})
+    out.text(*each);
+  out.u64(state.fence);
+  out.u8(static_cast<std::uint8_t>(state.phase));
+  out.u32(static_cast<std::uint32_t>(state.generation));
+  out.varint(state.topics.size());
+  for (const auto& each : state.topics)
+    out.text(each);
+  out.varint(state.members.size());
+  for (const auto& [id, each] : state.members) {
+    out.text(id);
+    encode_member(out, each);
+  }
+  return record;
+}
+
+std::optional<group_state> decode_group(std::string_view record) {
+  byte_reader in{record};
+  if (in.u8() != group_record_version)
+    return std::nullopt;
+  group_state state;
+  for (auto* each : {&state.id, &state.protocol_type, &state.owner, &state.protocol, &state.leader})
+    *each = in.text();
+  state.fence = in.u64();
+  state.phase = static_cast<group_phase>(in.u8());
+  state.generation = static_cast<std::int32_t>(in.u32());
+  for (auto left = in.varint(); left > 0 && in.good(); --left)
+    state.topics.emplace(in.text());
+  for (auto left = in.varint(); left > 0 && in.good(); --left)
+    decode_member(in, state.members[std::string{in.text()}]);
+  if (!in.good() || state.phase > group_phase::stable)
+    return std::nullopt;
+  return state;
+}
+
+std::string group_for_backup(std::string_view record) {
+  const auto state = decode_group(record);
+  return state ? encode_group({state->id, state->protocol_type, state->topics})
+               : std::string{record};
+}
+
+} // namespace waybill::kafka
