@@ -2,6 +2,7 @@
 #include "actors/rules/backup/catalog.hpp"
 
 #include "actors/rules/amqp/sync_marker.hpp"
+#include "actors/rules/kafka/group_state.hpp"
 #include "storage/model/bytes.hpp"
 
 namespace waybill {
@@ -13,7 +14,7 @@ std::string encode_catalog(const catalog_records& records) {
   byte_writer out{bytes};
   for (const auto& [key, value] : records) {
     out.text(key);
-    out.text(value);
+    out.text(key.starts_with(kafka::group_prefix) ? kafka::group_for_backup(value) : value);
   }
   return bytes;
 }

@@ -15,9 +15,9 @@ namespace waybill {
 /// Values by key, as the coordinator has them.
 using catalog_records = std::map<std::string, std::string>;
 
-/// The cluster's version, topics, users and banned nodes, and AMQP's definitions.
-inline constexpr std::array<std::string_view, 4> catalog_prefixes{"cluster/", "topics/",
-                                                                  "security/", "amqp/"};
+/// The cluster's version, topics, users and banned nodes, AMQP's definitions, and Kafka's groups.
+inline constexpr std::array<std::string_view, 5> catalog_prefixes{
+    "cluster/", "topics/", "security/", "amqp/", "kafka/groups/"};
 /// In a cluster's answer, each partition's key follows with its recorded epoch in decimal. These
 /// are not stored: they show a leader that has been replaced and does not know it yet.
 inline constexpr std::string_view recorded_epochs_prefix = "partitions/";
@@ -26,6 +26,7 @@ inline constexpr std::size_t catalog_bytes_max = 48u << 20;
 
 /// False for records under those prefixes that only describe the running nodes.
 [[nodiscard]] bool belongs_in_catalog(std::string_view key);
+/// Leaves out the members of Kafka's groups, so that a rebalance does not change the catalog.
 [[nodiscard]] std::string encode_catalog(const catalog_records& records);
 /// @errors `damaged`
 [[nodiscard]] result<catalog_records> decode_catalog(std::string_view bytes);

@@ -3,6 +3,7 @@
 
 #include "actors/rules/amqp/records.hpp"
 #include "actors/rules/amqp/sync_marker.hpp"
+#include "actors/rules/kafka/group_state.hpp"
 #include "net/admin/text.hpp"
 #include "net/client/client.hpp"
 
@@ -64,6 +65,8 @@ definitions definitions::parse(const record_map& records) {
       found.security.emplace(key, text);
     } else if (key.starts_with(amqp::record_prefix) && !key.starts_with(amqp::marker_prefix)) {
       found.amqp.emplace(key, text);
+    } else if (key.starts_with(kafka::group_prefix)) {
+      found.kafka_groups.emplace(key, text);
     } else if (key.starts_with(topic_prefix)) {
       const auto name = key.substr(topic_prefix.size());
       const auto record = parse_topic_record(text);
@@ -99,6 +102,8 @@ bool definitions::write(store& data) const {
   for (const auto& [id, each] : topics)
     wanted[coordinator_prefix + topic_key(each.name)] = to_text(each.record);
   for (const auto& [key, text] : amqp_of_present_topics(*this))
+    wanted[coordinator_prefix + key] = text;
+  for (const auto& [key, text] : kafka_groups)
     wanted[coordinator_prefix + key] = text;
   for (const auto& [id, expires] : deleted)
     wanted[expiry_prefix + std::to_string(id.value)] =

@@ -1,5 +1,5 @@
-// Topics, users and AMQP records of a restored directory, which keeps them as a single node does.
-// A node of a cluster takes them from there too. Bytes: docs/internals/format.md.
+// Topics, users and gateway records of a restored directory, which keeps them as a single node
+// does. A node of a cluster takes them from there too. Bytes: docs/internals/format.md.
 #pragma once
 
 #include "actors/coordination/known_topics.hpp"
@@ -16,7 +16,7 @@ using record_map = std::map<std::string, std::string>;
 /// Functions that read or write throw `client_error`.
 struct definitions {
   std::map<topic_id, known_topic> topics;
-  record_map amqp, security;
+  record_map amqp, security, kafka_groups;
   /// Those of `topics` that the source of a standby has deleted, and when their data expires.
   std::map<topic_id, wall_time> deleted;
   std::string unreadable; ///< a topic that is left out because its record is damaged
