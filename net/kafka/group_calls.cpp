@@ -1,0 +1,102 @@
+// Gathers the answers of admin sessions.
+#include "net/kafka/group_calls.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+/// A member's heartbeats wait behind its commits, so a hung leader must not take its whole session.
+constexpr milliseconds partition_timeout{4'000};
+
+failure partition_is_silent() {
+  return {ec::timed_out, "a partition's leader has not answered in time; try again"};
+}
+
+frontend::task<client_answer> ask_as_node(frontend::loop& on, admin_call call) {
+  const frontend::pending<client_answer> answer{on};
+  on.shared_admin()->ask(std::move(call), answer.callback());
+  const auto timer =
+      on.start_timer(partition_timeout, [answer] { answer.give(partition_is_silent()); });
+  co_return co_await answer;
+}
+
+} // namespace
+
+frontend::task<offset_results> ask_partitions(frontend::loop& on, frontend::client_context* client,
+                                              std::vector<group_offset_call> calls) {
+  const auto results = std::make_shared<offset_results>(calls.size(), partition_is_silent());
+  const auto missing = std::make_shared<std::size_t>(calls.size());
+  const frontend::pending<bool> over{on};
+  for (std::size_t i = 0; i < calls.size(); ++i) {
+    const auto then = [results, missing, over, i](const client_answer& answer) {
+      if (const auto* const why = frontend::failure_in(answer))
+        (*results)[i] = *why;
+      else
+        (*results)[i] = std::get<offset_result>(answer);
+      if (--*missing == 0)
+        over.give(true);
+    };
+    if (client)
+      client->ask(std::move(calls[i]), then);
+    else
+      on.shared_admin()->ask(std::move(calls[i]), then);
+  }
+  const auto timer = on.start_timer(partition_timeout, [over] { over.give(false); });
+  if (*missing > 0)
+    co_await over;
+  co_return offset_results(*results); // late answers still arrive there
+}
+
+frontend::task<offset_results> ask_topic(frontend::loop& on, std::string topic,
+                                         offset_request request) {
+  auto lookup = ask_as_node(on, find_leaders_call{topic});
+  const auto found = co_await lookup;
+  if (const auto* const why = frontend::failure_in(found))
+    co_return offset_results(1, *why);
+  std::vector<group_offset_call> calls;
+  for (std::uint32_t i = 0; i < std::get<topic_ptr>(found)->partitions.size(); ++i)
+    calls.push_back({topic, i, request});
+  co_return co_await ask_partitions(on, nullptr, std::move(calls));
+}
+
+frontend::task<group_survey> survey_groups(frontend::loop& on) {
+  auto listing = ask_as_node(on, list_topics_call{});
+  const auto listed = co_await listing;
+  group_survey survey{!frontend::failure_in(listed)};
+  if (!survey.has_answer)
+    co_return survey;
+  for (const auto& topic : std::get<std::vector<topic_details>>(listed)) {
+    survey.partitions[topic.name] = topic.partitions.size();
+    for (const auto& partition : topic.partitions)
+      for (const auto& view : partition.groups) {
+        auto& group = survey.groups[view.group];
+        group.topics.insert(topic.name);
+        if (view.policy.kind == group_kind::offsets)
+          group.kafka_topics.insert(topic.name);
+        else if (view.consumers > 0)
+          group.has_native_consumers = true;
+      }
+  }
+  co_return survey;
+}
+
+error group_error_of(ec code) {
+  switch (code) {
+  case ec::unknown_topic:
+  case ec::unknown_partition:
+  case ec::bad_name:
+    return error::unknown_topic_or_partition;
+  case ec::not_allowed:
+    return error::topic_authorization_failed;
+  case ec::bad_argument:
+    return error::inconsistent_group_protocol;
+  case ec::limit_reached:
+    return error::policy_violation;
+  case ec::fenced:
+    return error::not_coordinator;
+  default:
+    return error::coordinator_load_in_progress;
+  }
+}
+
+} // namespace waybill::kafka

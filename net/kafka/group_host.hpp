@@ -1,0 +1,131 @@
+// Runs the coordinators of this node's groups, and keeps their records.
+// Source: docs/internals/kafka-groups.md.
+#pragma once
+
+#include "actors/rules/kafka/group_messages.hpp"
+#include "net/frontend/record_relay.hpp"
+#include "net/kafka/group_calls.hpp"
+
+namespace waybill::kafka {
+
+/// A request to a group's coordinator, and its results. Grants are checked before.
+struct group_call {
+  enum class kind : std::uint8_t {
+    join,
+    sync,
+    heartbeat,
+    leave,
+    attach,      ///< `topics` keep their messages; the member is removed if one of them refuses
+    commit,      ///< admits one to `topics`, and tells its `fence`
+    raise_fence, ///< a partition has stored `fence`
+    describe,    ///< tells `state`, and the subscribed `topics`
+    release,     ///< positions in `topics` have been deleted
+    remove       ///< deletes an empty group, and its positions in `topics`
+  };
+  kind what = kind::describe;
+  std::string group{}; ///< its id
+  member_request member{};
+  std::vector<leaving_member> leaving{};
+  topic_names topics{};
+  std::uint64_t fence = 0;
+  member_response response{};
+  group_state state{};
+};
+
+/// Lives on the first loop. Its public functions are for any loop.
+class group_host {
+public:
+  group_host(frontend::loop& home, const broker_list& brokers);
+
+  /// Calls from one loop begin in order, and commits also end in order.
+  /// @errors `group_id_not_found`: there is no record, and this kind of call creates none
+  [[nodiscard]] frontend::task<error> run(frontend::loop& from, group_call& call);
+  /// None: no broker is known.
+  [[nodiscard]] std::optional<broker> coordinator_of(const std::string& id) const;
+  [[nodiscard]] bool coordinates(const std::string& id) const;
+  /// Without members, like the next.
+  [[nodiscard]] std::optional<group_state> recorded(const std::string& id) const;
+  [[nodiscard]] std::vector<group_state> all_recorded() const;
+  /// Whether topics may be missing because their records are being written back.
+  [[nodiscard]] bool may_lack_topics() const;
+
+private:
+  /// Of the group's presence in the partitions of one topic.
+  struct topic_progress {
+    std::int32_t generation = -1; ///< in which the last attempt began
+    bool is_running = false, is_done = false;
+    milliseconds retry_at{};
+    std::optional<failure> refusal{};
+  };
+  struct owned_group {
+    std::string key, id;
+    frontend::signal changed;
+    std::optional<group_coordinator> rules{};
+    versioned_record stored{};
+    std::uint64_t stored_revision = 0;
+    std::uint64_t fence = 0;     ///< as stored; 0: the group is not claimed yet
+    std::uint64_t fence_min = 1; ///< the highest that a record or a partition has shown
+    std::uint64_t failures = 0;  ///< of reads and writes
+    std::size_t queued = 0;      ///< calls that wait for the claim
+    std::size_t bytes = 0;       ///< as counted in `owned_bytes_`
+    milliseconds used_at{}, retry_at{};
+    bool must_read = true, must_write = false, is_storing = false;
+    bool may_create = false, is_removing = false;
+    error ended = error::none; ///< why this node has given the group up
+    std::map<std::string, topic_progress> topics{};
+
+    [[nodiscard]] bool is_stored() const;
+  };
+  using group_ptr = std::shared_ptr<owned_group>;
+
+  // ---- Calls: group_host.cpp
+  frontend::task<> serve(std::shared_ptr<group_call> call, frontend::callback<error> then);
+  [[nodiscard]] error admit(const group_call& call, group_ptr& group);
+  frontend::task<error> apply(group_ptr group, group_call& call);
+  frontend::task<error> join_or_sync(group_ptr group, group_call& call);
+  void tick();
+
+  // ---- Records: group_host.cpp
+  [[nodiscard]] static std::optional<broker> choose(const std::vector<broker>& live,
+                                                    const std::string& key, std::string_view owner);
+  [[nodiscard]] bool is_here(const std::optional<broker>& node) const;
+  void take_news(const versioned_list& records, frontend::news_kind kind);
+  /// @param state null: the group is gone
+  void publish(const std::string& key, const group_state* state);
+  group_ptr claim(const std::string& id);
+  void resign(const group_ptr& group, error why);
+  /// Begins to store what has changed.
+  void save(const group_ptr& group);
+  frontend::task<> store(group_ptr group);
+  void take_record(const group_ptr& group, versioned_record found);
+  frontend::task<error> await_stored(group_ptr group);
+  [[nodiscard]] frontend::pending<result<versioned_record>> put(const std::string& key,
+                                                                versioned_record over);
+  frontend::task<> import_restored();
+
+  // ---- Presence in topics, and removal: group_topics.cpp
+  frontend::task<error> attach(group_ptr group, group_call& call);
+  void tend(const group_ptr& group);
+  frontend::task<> update_topic(group_ptr group, std::string topic, offset_request::kind what);
+  frontend::task<error> remove(group_ptr group, topic_names topics);
+  frontend::task<> expire(group_ptr group);
+
+  /// Background work starts only while fewer tasks than this talk to partitions or ZooKeeper.
+  static constexpr std::size_t jobs_max = 64;
+  static constexpr milliseconds retry_interval{500};
+
+  frontend::loop& home_;
+  node_context& node_;
+  const broker_list& brokers_;
+  frontend::record_relay relay_;
+  mutable std::mutex guard_;                 ///< for `known_`, which only the first loop changes
+  std::map<std::string, group_state> known_; ///< all groups, by key, without members
+  std::map<std::string, group_ptr> owned_;   ///< by key
+  std::size_t owned_bytes_ = 0, jobs_ = 0;
+  std::atomic<bool> is_loaded_{false}, is_recovering_{true};
+  milliseconds interrupted_at_, next_scan_{};
+  std::shared_ptr<void> timer_;
+  frontend::task<> import_;
+};
+
+} // namespace waybill::kafka

@@ -1,0 +1,165 @@
+// Creates a group in the partitions of its topics, and removes it from them.
+#include "net/kafka/group_host.hpp"
+
+namespace waybill::kafka {
+
+namespace {
+
+constexpr milliseconds attach_wait_max{2'000};
+/// How long the record of a group stays that has neither members nor positions.
+constexpr milliseconds unused_record_duration{600'000};
+
+} // namespace
+
+frontend::task<error> group_host::attach(group_ptr group, group_call& call) {
+  auto& rules = *group->rules;
+  const auto member = rules.state().members.find(call.member.from.id);
+  if (member == rules.state().members.end())
+    co_return error::unknown_member_id;
+  // The member sends no heartbeats meanwhile. `tend` continues with what is late.
+  const auto wait = std::min(attach_wait_max, member->second.session_timeout / 3);
+  const auto deadline = home_.now() + wait;
+  const auto timer =
+      home_.start_timer(wait + milliseconds{1}, [group] { group->changed.notify(); });
+  const auto generation = rules.state().generation;
+  auto refusal = error::none;
+  for (;;) {
+    bool must_wait = false;
+    for (const auto& name : call.topics) {
+      if (!rules.add_topic(name)) {
+        refusal = error::group_max_size_reached;
+        break;
+      }
+      const auto& topic = group->topics[name];
+      if (!topic.is_running && topic.generation < generation)
+        home_.spawn(update_topic(group, name, offset_request::kind::attach));
+      must_wait |= topic.is_running;
+      if (!topic.is_running && topic.refusal) {
+        refusal = group_error_of(topic.refusal->code);
+        home_.node().log_refusal(call.member.joining.address, topic.refusal->detail);
+      }
+    }
+    if (!must_wait || home_.now() >= deadline)
+      break;
+    co_await group->changed.next();
+    if (group->ended != error::none || group->is_removing)
+      co_return error::not_coordinator;
+  }
+  if (refusal != error::none)
+    rules.leave(call.member.from, home_.now());
+  co_return refusal;
+}
+
+void group_host::tend(const group_ptr& group) {
+  const auto& state = group->rules->state();
+  const auto now = home_.now();
+  if (!state.members.empty())
+    group->used_at = now;
+  if (group->is_removing || (!state.members.empty() && state.phase != group_phase::stable))
+    return;
+  const auto expiry = node_.bounds.kafka.group_expiry, idle = now - group->used_at;
+  if ((expiry.count() > 0 && idle >= expiry) ||
+      (state.topics.empty() && idle >= unused_record_duration)) {
+    if (jobs_ < jobs_max)
+      home_.spawn(expire(group));
+    return;
+  }
+  std::optional<topic_names> in_use;
+  for (const auto& name : state.topics) {
+    const auto& topic = group->topics[name];
+    if (jobs_ >= jobs_max || topic.is_running || now < topic.retry_at ||
+        (topic.is_done && topic.generation == state.generation))
+      continue;
+    if (!in_use)
+      in_use = group->rules->topics_in_use();
+    using kind = offset_request::kind;
+    home_.spawn(update_topic(group, name, in_use->contains(name) ? kind::attach : kind::detach));
+  }
+}
+
+frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
+                                          offset_request::kind what) {
+  using kind = offset_request::kind;
+  auto& progress = group->topics[topic];
+  progress = {.generation = group->rules->state().generation, .is_running = true, .is_done = true};
+  ++jobs_;
+  offset_request request{what == kind::attach ? what : kind::read, group_name_of(group->id)};
+  auto results = co_await ask_topic(home_, topic, request);
+  const auto is_unused = [this](const result<offset_result>& each) {
+    return each ? !each->offset : each.error().code == ec::unknown_topic && !may_lack_topics();
+  };
+  // One position keeps the group in all partitions: the others may just have been empty so far.
+  const bool detaches = what == kind::detach && group->ended == error::none &&
+                        progress.generation == group->rules->state().generation &&
+                        std::ranges::all_of(results, is_unused);
+  if (detaches) {
+    request.what = kind::detach;
+    results = co_await ask_topic(home_, topic, request);
+  }
+  const bool has_position =
+      std::ranges::any_of(results, [](const auto& each) { return each && each->offset; });
+  for (const auto& each : results) {
+    if (each) {
+      group->fence_min = std::max(group->fence_min, each->fence);
+    } else if (each.error().code == ec::bad_argument || each.error().code == ec::limit_reached) {
+      progress.refusal = each.error();
+    } else if (what == kind::attach || !has_position) {
+      progress.is_done = false;
+      progress.retry_at = home_.now() + retry_interval;
+    }
+  }
+  --jobs_;
+  progress.is_running = false;
+  if (detaches && progress.generation == group->rules->state().generation &&
+      std::ranges::all_of(results, is_unused)) {
+    group->rules->remove_topic(topic);
+    group->topics.erase(topic);
+  }
+  group->changed.notify();
+  save(group);
+}
+
+frontend::task<error> group_host::remove(group_ptr group, topic_names topics) {
+  if (!group->rules->state().members.empty())
+    co_return error::non_empty_group;
+  group->is_removing = true;
+  // A write proves that no other node has taken the group, and given it members.
+  group->fence_min = std::max(group->fence_min, group->fence + 1);
+  auto code = co_await await_stored(group);
+  const offset_request request{offset_request::kind::remove, group_name_of(group->id)};
+  for (auto topic = topics.begin(); topic != topics.end() && code == error::none; ++topic) {
+    const auto results = co_await ask_topic(home_, *topic, request);
+    code = group->ended;
+    for (const auto& each : results) // a group that was handed back to native consumers stays
+      if (!each && each.error().code != ec::bad_argument && each.error().code != ec::unknown_topic)
+        code = error::coordinator_load_in_progress;
+  }
+  while (group->is_storing)
+    co_await group->changed.next();
+  if (code == error::none && group->ended == error::none) {
+    group->is_storing = true;
+    const auto asked = put(group->key, {group->stored.version, {}});
+    const auto answer = co_await asked;
+    group->is_storing = false;
+    group->must_read = true;
+    if (answer && answer->value.empty()) {
+      publish(group->key, nullptr);
+      resign(group, error::not_coordinator);
+      co_return error::none;
+    }
+  }
+  group->is_removing = false;
+  co_return code == error::none ? error::coordinator_not_available : code;
+}
+
+frontend::task<> group_host::expire(group_ptr group) {
+  const auto topics = group->rules->state().topics;
+  ++jobs_;
+  const auto code = co_await remove(group, topics);
+  --jobs_;
+  if (code == error::none && !topics.empty())
+    home_.node().log("deleted the Kafka group " + group_name_of(group->id) +
+                     ", which has had no members or commits for kafka.group-expiry");
+}
+
+} // namespace waybill::kafka

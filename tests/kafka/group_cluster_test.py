@@ -1,0 +1,111 @@
+#!/usr/bin/python3
+"""Kafka's groups keep their positions through a restore, failovers, and the loss of ZooKeeper's data."""
+import argparse
+import shutil
+import struct
+from pathlib import Path
+
+from group_clients import Member, await_shares, committed, fill, listed_groups, outsider, try_commit
+from support.checks import must, say, until
+from support.kafka_brokers import KafkaCluster, KafkaNode, audit_passes, create_topic, work_folder
+from support.local_cluster import ZOOKEEPER
+
+GROUP = "night shift"  # not a Waybill name, so only its record knows it
+
+
+def restore_from_the_future(binaries: Path, machine_faults: Path, work: Path) -> None:
+    """The source's clock is a day ahead, and so are the fences of its commits."""
+    (work / "clock").write_bytes(struct.pack("q", 86_400_000))
+    node = KafkaNode(binaries, work)
+    node.command[:0] = ["env", f"LD_PRELOAD={machine_faults}", f"WAYBILL_CLOCK_SHIFT={work / 'clock'}"]
+    try:
+        node.start()
+        create_topic(node.address, "old")
+        fill(node.address, "old")
+        with Member(node.address, GROUP, "old") as member:
+            member.commit(4)
+            node.waybill.call("backup", "run", work / "backup")
+        node.waybill.call("restore", work / "backup", "--into", work / "cluster" / "node-1")
+    finally:
+        node.kill_if_alive()
+
+
+def a_restored_group_continues(cluster: KafkaCluster) -> None:
+    cluster.call("cluster", "adopt", "--yes")
+    group = until("the group is listed by its id", lambda: listed_groups(cluster.address).get(GROUP))
+    must("it has no members", (group.state, group.protocol_type) == ("Empty", "consumer"))
+    must("it has its position", committed(cluster.address, GROUP, "old") == [4])
+    with outsider(cluster.address, GROUP) as client:
+        until("it commits despite the clocks", lambda: try_commit(client, "old", [0], 6))
+    must("the commit is stored", committed(cluster.address, GROUP, "old") == [6])
+
+
+def members_outlive_coordinators(cluster: KafkaCluster) -> None:
+    create_topic(cluster.address, "orders", 3)
+    fill(cluster.address, "orders", 3)
+    with Member(cluster.address, GROUP, "orders") as one, Member(cluster.address, GROUP, "orders") as two:
+        await_shares(3, one, two)
+        revoked = one.revoked + two.revoked
+
+        def commit(offset: int) -> None:
+            one.commit(offset)
+            two.commit(offset)
+            must("there was no rebalance", one.revoked + two.revoked == revoked)
+
+        def leaders_count_both() -> bool:
+            return [part["consumers"] for each in cluster.objects("group", "list", "orders")
+                    for part in each["partitions"]] == [2] * 3
+        for offset, how in enumerate(("kill", "stop")):
+            cluster.await_in_sync()
+            owner = cluster.coordinator(GROUP)
+            cluster.act(how, owner)
+            commit(offset)
+            cluster.act("start", owner)
+        cluster.await_in_sync()
+        until("every leader counts the members", leaders_count_both)
+        say("ZooKeeper is away, and comes back empty")
+        cluster.act("kill", ZOOKEEPER)
+        commit(5)
+        shutil.rmtree(cluster.directory / ZOOKEEPER / "data" / "version-2")
+        cluster.act("start", ZOOKEEPER)
+        with Member(cluster.address, GROUP, "orders") as three:  # it joins only once the record is back
+            await_shares(3, one, two, three)
+            must("no position is reset", until("it reads", lambda: three.poll().read)[0][1] == 5, three.read)
+            for each in one, two, three:
+                each.commit(7)
+    must("commits are stored", committed(cluster.address, GROUP, "orders", 3) == [7] * 3)
+
+
+def a_partition_without_a_leader_keeps_its_position(cluster: KafkaCluster) -> None:
+    cluster.call("topic", "create", "lone", "--partitions", "1", "--replicas", "1", "--allow-single-replica", "--keep", "1h")
+    fill(cluster.address, "lone")
+    with outsider(cluster.address, "patient") as client:
+        until("it commits", lambda: try_commit(client, "lone", [0], 6))
+    leader = cluster.leader("lone")
+    cluster.act("kill", leader)
+    with Member(cluster.address, "patient", "lone") as member, Member(cluster.address, "new", "lone") as new:
+        await_shares(1, member)
+        await_shares(1, new)
+        cluster.act("start", leader)
+        must("it continues at its commit", until("it reads", lambda: member.poll().read)[0] == (0, 6), member.read)
+        until("the partition gets the new group", lambda: len(cluster.objects("group", "list", "lone")) == 2)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--bin", type=Path, required=True, help="the build's apps folder")
+    parser.add_argument("--machine-faults", type=Path, required=True, help="the library that shifts a clock")
+    options = parser.parse_args()
+    with work_folder() as work:
+        restore_from_the_future(options.bin, options.machine_faults.resolve(), work)
+        cluster = KafkaCluster(options.bin, work)
+        with cluster:
+            for case in a_restored_group_continues, members_outlive_coordinators, a_partition_without_a_leader_keeps_its_position:
+                say(case.__name__.replace("_", " "))
+                case(cluster)
+            cluster.await_in_sync()
+            audit_passes(cluster)
+
+
+if __name__ == "__main__":
+    main()
