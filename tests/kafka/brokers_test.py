@@ -1,0 +1,96 @@
+#!/usr/bin/python3
+"""What a cluster tells Kafka clients about itself, while nodes die and ZooKeeper is away or loses its data."""
+import shutil
+from typing import Any
+
+from raw_client import RawClient, batch
+
+from support.checks import must, say, until
+from support.kafka_brokers import KafkaCluster, audit_passes, create_topic, kafka_cluster
+from support.local_cluster import ZOOKEEPER
+from support.programs import parse_bin
+
+
+def metadata(address: str, *topics: str) -> Any:
+    """None: the node is not ready."""
+    try:
+        with RawClient(address) as client:
+            return client.metadata(*topics)
+    except ConnectionError:
+        return None
+
+
+def await_brokers(cluster: KafkaCluster, cluster_id: str, numbers: str = "123") -> None:
+    expected = {int(each): cluster.addresses[each] for each in numbers}
+    for address in expected.values():
+        until(f"{address} names the cluster and the brokers {numbers}", lambda: (
+            (found := metadata(address)) and found.cluster_id == cluster_id
+            and {number: f"{host}:{port}" for number, host, port, _ in found.brokers} == expected))
+
+
+def produce_everywhere(cluster: KafkaCluster, producers: list[int]) -> None:
+    """A new producer at each node. `producers` has the ids of all earlier ones."""
+    outcomes = []
+    for address in cluster.addresses.values():
+        with RawClient(address) as client:
+            producers.append(client.producer_id())
+            outcomes.append(client.produce("orders", batch(b"x", producers[-1], 0, 0)))
+    must("no producer id comes twice", len(set(producers)) == len(producers), producers)
+    must("only the leader takes a batch", sorted(outcomes) == [(0, len(producers) // 3 - 1), (6, -1), (6, -1)], outcomes)
+
+
+def crash(cluster: KafkaCluster, *processes: str) -> None:
+    """They stay down: after `kill` alone the cluster would start them again."""
+    for name in processes:
+        cluster.act("kill", name)
+        cluster.try_call("cluster", "stop", name, "--dir", cluster.directory)  # fails if it reports the kill
+
+
+def main() -> None:
+    with kafka_cluster(parse_bin(__doc__)) as cluster:
+        first = cluster.addresses["1"]
+        cluster_id = until("a node answers", lambda: metadata(first)).cluster_id
+        await_brokers(cluster, cluster_id)
+        create_topic(cluster.address, "orders")
+        for address in cluster.addresses.values():
+            until("three replicas are in sync", lambda: any(
+                sorted(each[3]) == sorted(each[4]) == [1, 2, 3] for each in metadata(address, "orders").topics[0][-1]))
+        producers: list[int] = []
+        produce_everywhere(cluster, producers)
+
+        say("ZooKeeper is away")
+        crash(cluster, ZOOKEEPER)
+        await_brokers(cluster, cluster_id)
+        produce_everywhere(cluster, producers)
+
+        say("it comes back empty")
+        shutil.rmtree(next(cluster.directory.glob("**/version-2")))
+        cluster.act("start", ZOOKEEPER)
+        until("a topic can be created", lambda: metadata(first, "later").topics[0][0] == 0)
+        await_brokers(cluster, cluster_id)
+        cluster.await_in_sync()
+        produce_everywhere(cluster, producers)
+
+        say("all start again, and ZooKeeper is empty")
+        crash(cluster, *"123", ZOOKEEPER)
+        shutil.rmtree(next(cluster.directory.glob("**/version-2")))
+        for each in ZOOKEEPER, *"321":
+            cluster.act("start", each)
+        await_brokers(cluster, cluster_id)
+        until("the loss is noticed", lambda: "cluster adopt" in cluster.try_call("topic", "describe", "orders")[1])
+        must("no empty topic takes the name of the lost one", metadata(first, "orders").topics == [(5, "orders", False, [])])
+        until("it is adopted", lambda: cluster.try_call("cluster", "adopt", "--yes")[0] == 0)
+        leader = cluster.leader("orders")
+        produce_everywhere(cluster, producers)
+        audit_passes(cluster)
+
+        say("the followers die")
+        crash(cluster, *"123".replace(leader, ""))
+        with RawClient(cluster.addresses[leader]) as client:
+            found = client.produce("orders", batch(b"x"), timeout_ms=1000)
+        must("the leader alone confirms nothing", found in ((7, -1), (6, -1)), found)
+        await_brokers(cluster, cluster_id, leader)
+
+
+if __name__ == "__main__":
+    main()
