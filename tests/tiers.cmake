@@ -11,7 +11,7 @@ set(WAYBILL_QUICK_TESTS
   small_rules_test producers_rules_test replication_rules_test log_rules_test link_rules_test
   ledger_rules_test delivery_rules_test delivery_model_test transfers_rules_test
   replicated_state_test history_rules_test access_rules_test coordination_rules_test amqp_rules_test
-  filter_rules_test
+  filter_rules_test kafka_rules_test
   # Storage
   nouns_test store_test segments_test fault_env_test storage_faults_test
   # Actors
@@ -32,7 +32,7 @@ set(WAYBILL_QUICK_TESTS
   stories_test simulate_command
   # Each protocol on one node, and on a cluster whose leader is killed
   examples amqp_queues api_publishing api_leases amqp_cluster api_messages_cluster
-  api_all_protocols)
+  api_all_protocols kafka_basics kafka_crossing kafka_protocol)
 
 # Most tests wait more than they compute, so ./check runs three for every two processors. The lists
 # below keep that from starving a test that has deadlines.
@@ -47,7 +47,8 @@ set(WAYBILL_BUSY_TESTS ${WAYBILL_PARALLEL_TESTS} debian_packages storage_faults_
 # These take half a minute or more, and start first so that no run ends with one of them alone.
 set(WAYBILL_SLOW_TESTS
   storage_faults_test client_test rudeness_test limits_test transfer_test coordinator_test
-  operations lost amqp_examples outbox_test ends_postgresql_commands debian_packages)
+  operations lost amqp_examples outbox_test ends_postgresql_commands debian_packages kafka_failover
+  kafka_group_cluster)
 
 # A renamed test must not leave its tier unnoticed.
 function(waybill_check_tiers)

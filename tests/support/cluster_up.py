@@ -30,6 +30,7 @@ class Cluster:
         self.process: Any = None  # a subprocess.Popen, once started
         self.servers: list[str] = []
         self.amqp: list[str] = []
+        self.kafka: list[str] = []
 
     def up(self, *words: Word) -> None:
         """Returns once it has said where its servers are."""
@@ -48,6 +49,9 @@ class Cluster:
         self.amqp = [url.removeprefix("amqp://") for url in line.split()[1:]]
         line = self.process.stdout.readline()
         must("and where its consoles are", re.fullmatch(r"console:( http://127\.0\.0\.1:\d+)+\n", line), line)
+        line = self.process.stdout.readline()
+        must("and where Kafka's clients connect", re.fullmatch(r"kafka: 127\.0\.0\.1:\d+(,127\.0\.0\.1:\d+)*\n", line), line)
+        self.kafka = line.split()[1].split(",")
 
     def heard(self) -> str:
         """@returns the next line of its notes, which is waited for"""

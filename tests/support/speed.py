@@ -10,12 +10,17 @@ from support.checks import must
 from support.programs import CommandLine, Word
 
 
-def timed(cli: CommandLine, source: Path, *words: Word) -> dict[str, float]:
-    """`source` is first evicted from the page cache, so that it is read from the disk whatever its size."""
+def evict(source: Path) -> None:
+    """Takes the files of a folder out of the page cache."""
     os.sync()
     for path in source.rglob("*"):
         with contextlib.suppress(OSError), open(path, "rb") as file:  # a folder, or a file that the node has removed
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def timed(cli: CommandLine, source: Path, *words: Word) -> dict[str, float]:
+    """`source` is first evicted from the page cache, so that it is read from the disk whatever its size."""
+    evict(source)
     began = time.monotonic()
     process = subprocess.Popen(words, env=cli.environment, stdout=subprocess.DEVNULL)
     _, status, usage = os.wait4(process.pid, 0)

@@ -6,10 +6,10 @@ import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
-import fetching
 import phpt
 from cases import Case
-from fetching import Pin
+from support import fetching
+from support.fetching import Pin
 
 HERE = pathlib.Path(__file__).resolve().parent
 PHP = ["php8.2", "-dextension=amqp"]

@@ -37,7 +37,7 @@ def unpack(archive: pathlib.Path, pin: Pin, target: pathlib.Path) -> None:
         sys.exit(f"the package {pin.name} came without {archive.name}: it has another version than {pin.version} now")
     found = hashlib.sha256(archive.read_bytes()).hexdigest()
     if found != pin.sha256:
-        sys.exit(f"{archive.name} has the SHA-256 {found}, and {pin.sha256} is pinned in suites.py")
+        sys.exit(f"{archive.name} has the SHA-256 {found}, and {pin.sha256} is pinned")
     target.mkdir(parents=True, exist_ok=True)
     step(target, "tar", "--extract", "--no-same-owner", "--strip-components=1", "--file", archive)
 
@@ -50,6 +50,16 @@ def from_npm(pins: tuple[Pin, ...], target: pathlib.Path) -> None:
         for pin in pins:
             unpack(work / f"{pin.name}-{pin.version}.tgz", pin,
                    target if pin == pins[0] else target / "node_modules" / pin.name)
+
+
+def cached_npm(pin: Pin, cache: pathlib.Path) -> pathlib.Path:
+    """@returns the folder of a package without dependencies, which is fetched unless the cache has it"""
+    folder = cache.resolve() / f"{pin.name}-{pin.version}"
+    if not folder.exists():
+        partial = folder.with_name(folder.name + ".partial")
+        from_npm((pin,), partial)
+        partial.rename(folder)
+    return folder
 
 
 def debian_archive() -> str:

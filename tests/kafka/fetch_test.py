@@ -1,0 +1,133 @@
+#!/usr/bin/python3
+"""What Fetch makes of messages that Kafka does not have, of gaps, and of its limits.
+
+Example: tests/kafka/fetch_test.py --bin build/release/apps
+"""
+import contextlib
+import sys
+import time
+
+import kafka  # type: ignore[import]
+from confluent_kafka import TopicPartition  # type: ignore[import]
+
+sys.dont_write_bytecode = True
+from support.checks import TIMEOUT, must, until  # noqa: E402
+from support.kafka_brokers import (KafkaNode, consumer, create_topic, kafka_node, next_event, produce,  # noqa: E402
+                                   read_partition, run_cases, take, values_of, watermarks)
+from support.programs import parse_bin  # noqa: E402
+
+
+def publish(node: KafkaNode, topic: str, body: str, *flags: str) -> str:
+    """@returns the receipt"""
+    return node.waybill.call("publish", topic, "--body", body, *flags).strip()
+
+
+def must_read(node: KafkaNode, topic: str, *expected: tuple[int, str]) -> None:
+    found = values_of(read_partition(node.address, topic))
+    must(f"a reader of {topic} gets {expected}, and then the end", found == list(expected), found)
+
+
+def a_delayed_message_holds_up_later_ones(node: KafkaNode) -> None:
+    create_topic(node.address, "delayed")
+    with contextlib.closing(consumer(node.address, "unused")) as reader:
+        reader.assign([TopicPartition("delayed", 0, 0)])
+        due = time.time() + 2
+        publish(node, "delayed", "soon", "--deliver-at", "2s")
+        publish(node, "delayed", "behind")
+        must("the delayed one comes first, and not early", values_of(take(reader, 1)) == [(0, "soon")] and time.time() >= due)
+    publish(node, "delayed", "tomorrow", "--deliver-at", "1d")
+    publish(node, "delayed", "waiting")
+    must_read(node, "delayed", (0, "soon"), (1, "behind"))
+    must("the high watermark stops before it", watermarks(node.address, "delayed") == (0, 2))
+    node.waybill.call("topic", "set", "delayed", "--fetch-ignores-times")
+    must_read(node, "delayed", (0, "soon"), (1, "behind"), (2, "tomorrow"), (3, "waiting"))
+
+
+def an_expired_message_is_left_out_and_is_a_dead_letter(node: KafkaNode) -> None:
+    produce(node.address, "expiring", ["first"])
+    with contextlib.closing(consumer(node.address, "billing")) as member:
+        member.commit(offsets=[TopicPartition("expiring", 0, 1)], asynchronous=False)
+        publish(node, "expiring", "stale", "--expires", "1ms")
+        publish(node, "expiring", "fresh", "--expires", "1d")
+        must_read(node, "expiring", (0, "first"), (2, "fresh"))
+        member.commit(offsets=[TopicPartition("expiring", 0, 3)], asynchronous=False)
+    letters = until("the group has a dead letter", lambda: node.waybill.objects("dlq", "list", "expiring", "--group", "billing"))
+    must("it is the expired message", [each["id"] for each in letters] == ["expiring/0/1"], letters)
+    node.stop()
+    node.start()
+    must_read(node, "expiring", (0, "first"), (2, "fresh"))
+
+
+def a_redrive_is_left_out_and_a_transfer_is_not(node: KafkaNode) -> None:
+    produce(node.address, "redriven", "ab")
+    create_topic(node.address, "target")
+    node.waybill.call("group", "set", "redriven", "native", "--attempts", "1")
+    node.waybill.try_call("consume", "redriven", "--group", "native", "--max", "2", "--exec", "false")
+    until("both are dead letters", lambda: len(node.waybill.objects("dlq", "list", "redriven", "--group", "native")) == 2)
+    node.waybill.call("dlq", "redrive", "redriven", "--group", "native", "redriven/0/0")
+    node.waybill.call("dlq", "redrive", "redriven", "--group", "native", "redriven/0/1", "--to", "target")
+    must_read(node, "redriven", (0, "a"), (1, "b"))
+    produce(node.address, "redriven", "c")
+    node.waybill.call("consume", "redriven", "--group", "native", "--max", "2")
+    must_read(node, "redriven", (0, "a"), (1, "b"), (3, "c"))
+    must_read(node, "target", (0, "b"))
+
+
+def only_committed_transactional_messages_are_read(node: KafkaNode) -> None:
+    produce(node.address, "prepared", ["before"])
+    receipts = [publish(node, "prepared", body, "--prepare", f"shop/{body}") for body in ("no", "yes")]
+    produce(node.address, "prepared", ["after"])
+    must_read(node, "prepared", (0, "before"))
+    node.waybill.call("transaction", "rollback", lines=receipts[:1])
+    must_read(node, "prepared", (0, "before"))
+    node.waybill.call("transaction", "commit", lines=receipts[1:])
+    must_read(node, "prepared", (0, "before"), (2, "yes"), (3, "after"))
+    node.kill()
+    node.start()
+    must_read(node, "prepared", (0, "before"), (2, "yes"), (3, "after"))
+
+
+def kafka_python_reads_across_gaps(node: KafkaNode) -> None:
+    """It sends Fetch 4, and can read neither an empty batch nor zstd."""
+    create_topic(node.address, "gaps")
+    with contextlib.closing(kafka.KafkaConsumer("gaps", bootstrap_servers=node.address, auto_offset_reset="earliest",
+                                                fetch_max_wait_ms=50, consumer_timeout_ms=TIMEOUT * 1000)) as reader:
+        for offset in (1, 3):
+            node.waybill.call("transaction", "rollback", lines=[publish(node, "gaps", "no", "--prepare", f"shop/{offset}")])
+            must("a gap at the end gives nothing", not reader.poll(500))
+            produce(node.address, "gaps", ["x" * 5000], {"compression.type": "zstd"})
+            record = next(reader)
+            must("the record after the gap follows", (record.offset, record.value) == (offset, b"x" * 5000), record)
+
+
+def an_offset_beyond_the_end_is_out_of_range(node: KafkaNode) -> None:
+    produce(node.address, "short", "ab")
+    must("the end itself is in range", read_partition(node.address, "short", offset=2) == [])
+    with contextlib.closing(consumer(node.address, "unused", {"auto.offset.reset": "error"})) as reader:
+        reader.assign([TopicPartition("short", 0, 3)])
+        error = next_event(reader).error()
+        must("the reader is told", error and "out of range" in error.str(), error)
+
+
+def byte_limits_cut_between_records(node: KafkaNode) -> None:
+    values = [str(number) * (20_000 if number == 7 else 100) for number in range(40)]
+    produce(node.address, "cut", values, {"linger.ms": 100})
+    found = values_of(read_partition(node.address, "cut", offset=3, options={"max.partition.fetch.bytes": 1000}))
+    must("all come, also the one above the limit", found == list(enumerate(values))[3:], [offset for offset, _ in found])
+
+
+def a_commit_wakes_a_waiting_fetch(node: KafkaNode) -> None:
+    produce(node.address, "waking", "a")
+    with contextlib.closing(consumer(node.address, "unused", {"fetch.wait.max.ms": 30_000})) as reader:
+        reader.assign([TopicPartition("waking", 0, 0)])
+        take(reader, 1)
+        publish(node, "waking", "b")
+        must("the record comes long before the wait ends", values_of(reader.consume(1, 15)) == [(1, "b")])
+
+
+if __name__ == "__main__":
+    with kafka_node(parse_bin(__doc__)) as started:
+        run_cases(started, a_delayed_message_holds_up_later_ones, an_expired_message_is_left_out_and_is_a_dead_letter,
+                  a_redrive_is_left_out_and_a_transfer_is_not, only_committed_transactional_messages_are_read,
+                  kafka_python_reads_across_gaps, an_offset_beyond_the_end_is_out_of_range, byte_limits_cut_between_records,
+                  a_commit_wakes_a_waiting_fetch)

@@ -1,0 +1,175 @@
+"""A node and a cluster with the Kafka listener, and what tests do with python3-confluent-kafka again and again."""
+import contextlib
+import sys
+import tempfile
+from collections.abc import Callable, Iterable, Iterator
+from pathlib import Path
+from typing import Any
+
+import confluent_kafka  # type: ignore[import]
+from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[import]
+
+from support.checks import TIMEOUT, must, say, until
+from support.local_cluster import ZOOKEEPER, LocalCluster
+from support.programs import CommandLine, Node, free_port
+
+Options = dict[str, Any]  # librdkafka's
+
+
+class KafkaNode(Node):
+    """`address` is its Kafka listener, and `waybill` the command line for it."""
+
+    def __init__(self, binaries: Path, work: Path, *flags: str) -> None:
+        port = free_port()
+        self.work = work
+        self.address = f"127.0.0.1:{free_port()}"
+        super().__init__(binaries, work / "data", port, work / "node.log", f"--kafka.listen={self.address}", *flags)
+        self.waybill = CommandLine(binaries, port)
+
+    def start(self) -> None:
+        super().start()
+        self.waybill.call("topic", "list")  # once it answers, it listens everywhere
+
+
+class KafkaCluster(LocalCluster):
+    """`addresses` has the Kafka listeners by the nodes' numbers, and `address` all of them with commas."""
+
+    def await_answer(self) -> None:
+        super().await_answer()
+        self.work = self.directory.parent
+        self.addresses: dict[str, str] = {
+            each["name"]: each["kafka"] for each in self.objects("cluster", "list", "--dir", self.directory)
+            if each["name"] != ZOOKEEPER}
+        self.address = ",".join(self.addresses.values())
+
+    def leader(self, topic: str, partition: int = 0) -> str:
+        """@returns the node's number, once all replicas are in sync"""
+        return str(self.await_in_sync()[topic, partition]["leader"].rsplit("-", 1)[-1])
+
+    def coordinator(self, group: str) -> str:
+        """@returns the number of the node that lists the group, which must exist"""
+        admin = AdminClient({"bootstrap.servers": self.address})
+        port = until(f"a node lists {group}", lambda: admin.list_groups(group, timeout=TIMEOUT))[0].broker.port
+        return next(number for number, address in self.addresses.items() if address.endswith(f":{port}"))
+
+
+@contextlib.contextmanager
+def work_folder() -> Iterator[Path]:
+    """A temporary folder. If the test fails, the ends of the nodes' logs in it are shown."""
+    with tempfile.TemporaryDirectory(prefix="waybill-kafka-") as folder:
+        try:
+            yield Path(folder)
+        except BaseException:
+            for log in sorted(each for pattern in ("*.log", "cluster/*.log", "cluster/*/*.log")
+                              for each in Path(folder).glob(pattern)):
+                print(f"--- {log.relative_to(folder)}\n{log.read_text(errors='replace')[-2500:]}", file=sys.stderr)
+            raise
+
+
+@contextlib.contextmanager
+def kafka_node(binaries: Path, *flags: str) -> Iterator[KafkaNode]:
+    """A started node with an empty directory, which must stop cleanly afterwards."""
+    with work_folder() as work:
+        node = KafkaNode(binaries, work, *flags)
+        try:
+            node.start()
+            yield node
+            node.stop()
+        finally:
+            node.kill_if_alive()
+
+
+@contextlib.contextmanager
+def kafka_cluster(binaries: Path) -> Iterator[KafkaCluster]:
+    """Three started nodes."""
+    with work_folder() as work:
+        cluster = KafkaCluster(binaries, work)
+        with cluster:
+            yield cluster
+
+
+def audit_passes(waybill: CommandLine) -> None:
+    status, said = waybill.try_call("audit")
+    must("the audit passes", status == 0, said)
+
+
+def create_topic(address: str, topic: str, partitions: int = 1, settings: dict[str, str] | None = None) -> None:
+    admin = AdminClient({"bootstrap.servers": address})
+    admin.create_topics([NewTopic(topic, partitions, config=settings or {})], operation_timeout=60)[topic].result()
+
+
+def produce(address: str, topic: str, records: Iterable[str | bytes | dict[str, Any]],
+            options: Options | None = None) -> list[Any]:
+    """A record is a value, or the arguments of `Producer.produce`. @returns the delivery reports; all must succeed"""
+    producer = confluent_kafka.Producer({"bootstrap.servers": address, "enable.idempotence": True, **(options or {})})
+    reports: list[Any] = []
+    producer.list_topics(topic, timeout=TIMEOUT)  # librdkafka would otherwise wait up to a second before it asks
+    for record in records:
+        producer.produce(topic, on_delivery=lambda _, report: reports.append(report),
+                         **(record if isinstance(record, dict) else {"value": record}))
+    must("every record is answered", producer.flush(TIMEOUT) == 0)
+    errors = [each.error() for each in reports if each.error()]
+    must("every record is confirmed", not errors, errors[:3])
+    return reports
+
+
+def consumer(address: str, group: str, options: Options | None = None) -> Any:
+    """It begins at the earliest offset, and commits only when told. Close it."""
+    return confluent_kafka.Consumer({
+        "bootstrap.servers": address, "group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": False,
+        "check.crcs": True, "fetch.wait.max.ms": 100, "heartbeat.interval.ms": 300, **(options or {})})
+
+
+def next_event(reader: Any) -> Any:
+    """@returns a consumer's next record or error"""
+    return until("the consumer gets a record or an error", lambda: reader.consume(1, 0.1))[0]
+
+
+def take(reader: Any, count: int) -> list[Any]:
+    """@returns a consumer's next records"""
+    records = [next_event(reader) for _ in range(count)]
+    errors = [each.error() for each in records if each.error()]
+    must("the consumer gets no error", not errors, errors[:3])
+    return records
+
+
+def read_partition(address: str, topic: str, partition: int = 0, offset: int = confluent_kafka.OFFSET_BEGINNING,
+                   options: Options | None = None) -> list[Any]:
+    """@returns the records up to the high watermark. It joins no group and commits nothing."""
+    with contextlib.closing(consumer(address, "unused", {"enable.partition.eof": True, **(options or {})})) as reader:
+        reader.list_topics(topic, timeout=TIMEOUT)
+        reader.assign([confluent_kafka.TopicPartition(topic, partition, offset)])
+        records = []
+        while not (event := next_event(reader)).error():
+            records.append(event)
+        must("the reader reaches the end", event.error().code() == confluent_kafka.KafkaError._PARTITION_EOF, event.error())
+        return records
+
+
+def values_of(records: Iterable[Any]) -> list[tuple[int, str]]:
+    """@returns the offset and the value of each"""
+    return [(each.offset(), each.value().decode()) for each in records]
+
+
+def watermarks(address: str, topic: str) -> tuple[int, int]:
+    """@returns the log start and the high watermark of partition 0"""
+    with contextlib.closing(consumer(address, "unused")) as reader:
+        start, end = reader.get_watermark_offsets(confluent_kafka.TopicPartition(topic, 0), timeout=TIMEOUT)
+        return start, end
+
+
+def refusal(call: Callable[[], object]) -> Any:
+    """@returns the KafkaError that the call must raise"""
+    try:
+        found = call()
+    except confluent_kafka.KafkaException as raised:
+        return raised.args[0]
+    must("the call is refused", False, found)
+
+
+def run_cases(node: KafkaNode, *cases: Callable[[KafkaNode], None]) -> None:
+    """The audit must pass after each."""
+    for case in cases:
+        say(case.__name__.replace("_", " "))
+        case(node)
+        audit_passes(node.waybill)
