@@ -140,8 +140,8 @@ void answer(const context& c, const json& object, const std::string& text) {
 option_spec* add_argument(command_spec& app, argument row) {
   if (row.type == value_type::flag)
     return add_flag_argument(app, row);
-  if (row.type == value_type::duration)
-    row.range.high = std::min(row.range.high, static_cast<std::uint64_t>(duration_max.count()));
+  if (row.type == value_type::duration && row.range.high == UINT64_MAX)
+    row.range.high = static_cast<std::uint64_t>(duration_max.count());
   const command_spec::value_function take = [row](const std::string& text) {
     const auto name = row.option.substr(row.option.find(",--") == 2 ? 3 : 0); // not `-p`
     if (const auto why = store_typed(row, text); !why.empty())

@@ -11,6 +11,8 @@ namespace waybill::admin {
 namespace {
 
 constexpr number_range replica_counts{1, 100};
+/// Up to 100 years, which stand for Kafka's unlimited retention.
+constexpr number_range keep_durations{0, milliseconds{std::chrono::days{36'500}}.count()};
 /// In one HTTP request.
 constexpr std::size_t letter_ids_max = 1'000, letter_patterns_max = 1'000, receipts_max = 1'000;
 
@@ -97,24 +99,25 @@ argument_list common_topic_arguments(topic_change& r) {
     r.kafka.configs[pair.substr(0, equals)] = pair.substr(equals + 1);
     return true;
   };
-  return {
-      {"allow_single_replica", flag,
-       "Allow a single replica in a cluster; its data is lost with its node",
-       &r.kept.allow_single_replica},
-      {"keep", duration, "Minimum retention: keep settled messages this long", &r.retention.keep},
-      {"retain_age", duration, "Maximum retention: delete older messages, even if unread",
-       &r.retention.age},
-      {"retain_bytes", size,
-       "Maximum size per partition, such as 10GB: delete the oldest messages, even if unread",
-       &r.retention.bytes},
-      {"fetch_ignores_times", flag,
-       "Give Kafka's consumers delayed and expired messages like any others",
-       &r.kafka.fetch_ignores_times},
-      argument{"kafka_configs", pairs,
-               "Store a config for Kafka's clients to see, without any effect; an empty value "
-               "removes it"}
-          .parsed_by(add_config, "NAME=VALUE, with a name of a-z A-Z 0-9 . _ -")
-          .as_option("--kafka-config", "NAME=VALUE")};
+  return {{"allow_single_replica", flag,
+           "Allow a single replica in a cluster; its data is lost with its node",
+           &r.kept.allow_single_replica},
+          argument{"keep", duration, "Minimum retention: keep settled messages this long",
+                   &r.retention.keep}
+              .within(keep_durations),
+          {"retain_age", duration, "Maximum retention: delete older messages, even if unread",
+           &r.retention.age},
+          {"retain_bytes", size,
+           "Maximum size per partition, such as 10GB: delete the oldest messages, even if unread",
+           &r.retention.bytes},
+          {"fetch_ignores_times", flag,
+           "Give Kafka's consumers delayed and expired messages like any others",
+           &r.kafka.fetch_ignores_times},
+          argument{"kafka_configs", pairs,
+                   "Store a config for Kafka's clients to see, without any effect; an empty value "
+                   "removes it"}
+              .parsed_by(add_config, "NAME=VALUE, with a name of a-z A-Z 0-9 . _ -")
+              .as_option("--kafka-config", "NAME=VALUE")};
 }
 
 argument_list common_token_arguments(token_wish& r) {
