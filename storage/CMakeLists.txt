@@ -8,7 +8,8 @@ add_library(waybill_nouns STATIC
   model/types.cpp model/error.cpp model/assert.cpp model/entry.cpp model/entries_codec.cpp
   model/records_codec.cpp model/transfer_codec.cpp model/history_codec.cpp model/batch_codec.cpp
   model/compression.cpp model/entry_cache.cpp model/plain_batches.cpp model/text_encoding.cpp
-  model/bytes.cpp model/origin.cpp model/encodings.cpp model/transaction_codec.cpp)
+  model/bytes.cpp model/origin.cpp model/encodings.cpp model/transaction_codec.cpp
+  model/kafka_header.cpp)
 target_link_libraries(waybill_nouns PUBLIC waybill_options
                       PRIVATE waybill_format xxhash::xxhash zstd::libzstd_shared)
 waybill_units(waybill_nouns HOT all .)
@@ -16,6 +17,13 @@ waybill_units(waybill_nouns HOT all .)
 if(NOT WAYBILL_NODE)
   return()
 endif()
+
+# Kafka's record batches.
+add_library(waybill_kafka_records STATIC
+  kafka/batch_header.cpp kafka/codecs.cpp kafka/conversion.cpp kafka/crc32c.cpp kafka/encoding.cpp)
+target_link_libraries(waybill_kafka_records PUBLIC waybill_nouns
+                      PRIVATE waybill_format lz4::lz4 Snappy::snappy ZLIB::ZLIB zstd::libzstd_shared)
+waybill_units(waybill_kafka_records HOT all .)
 
 # All that touches the data directory.
 add_library(waybill_storage STATIC commit.cpp checkpoint_codec.cpp data_directory.cpp

@@ -29,16 +29,9 @@ using detail::read_flat;
 constexpr const char* batch_name = "the batch";
 constexpr const char* message_name = "the message";
 
-/// A message's parts, each read once: Cap'n Proto counts every reading of a pointer.
 message_view view_of(const flat_message& in, format::Message::Reader m) {
   message_view view;
-  view.key = in.in_place(m.getKey());
-  const auto headers = m.getHeaders();
-  view.headers.reserve(headers.size());
-  for (const auto header : headers)
-    view.headers.emplace_back(in.in_place(header.getName().asBytes()),
-                              in.in_place(header.getValue()));
-  view.body = in.in_place(m.getBody());
+  in.read(m, view);
   return view;
 }
 

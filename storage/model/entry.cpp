@@ -228,11 +228,15 @@ shared_bytes encode_publish_body(const publish_body& b) {
   return shared_bytes{std::move(head_of(b).append(b.batch))};
 }
 
-shared_bytes batch_with_room(std::string_view batch) {
+std::size_t room_before_batch(std::size_t batch_bytes) {
   constexpr std::size_t name_bytes_most = 128;
   // A small batch is copied again at little cost, and unused room would weigh in a cache of many.
   constexpr std::size_t large_bytes = 4'096;
-  const auto room = batch.size() < large_bytes ? 0 : publish_header_bytes + name_bytes_most;
+  return batch_bytes < large_bytes ? 0 : publish_header_bytes + name_bytes_most;
+}
+
+shared_bytes batch_with_room(std::string_view batch) {
+  const auto room = room_before_batch(batch.size());
   const shared_bytes whole{std::move(std::string(room, '\0').append(batch))};
   return whole.slice(whole.view().substr(room));
 }

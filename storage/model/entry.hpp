@@ -87,6 +87,8 @@ struct publish_body {
 [[nodiscard]] hash128 hash_as_sent(const publish_body& b);
 /// The body's bytes: header, name padded to 8 bytes, batch.
 [[nodiscard]] shared_bytes encode_publish_body(const publish_body& b);
+/// The bytes that `batch_with_room` leaves free before a batch of this size; a multiple of 8.
+[[nodiscard]] std::size_t room_before_batch(std::size_t batch_bytes);
 /// A copy of a batch that has arrived. A large one has room before it for the head of a body.
 [[nodiscard]] shared_bytes batch_with_room(std::string_view batch);
 /// `encode_publish_body`, without a second copy if `batch` comes from `batch_with_room` and nobody

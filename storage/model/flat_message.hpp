@@ -4,7 +4,7 @@
 #pragma once
 
 #include "storage/format.capnp.h"
-#include "storage/model/error.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <capnp/message.h>
 #include <capnp/serialize.h>
@@ -49,6 +49,17 @@ public:
       return {};
     const auto at = part.begin() - words_.asBytes().begin();
     return bytes_.substr(static_cast<std::size_t>(at), part.size());
+  }
+
+  /// A message's parts, each read once: Cap'n Proto counts every reading of a pointer.
+  void read(format::Message::Reader m, message_view& into) const {
+    into.key = in_place(m.getKey());
+    const auto headers = m.getHeaders();
+    into.headers.clear();
+    into.headers.reserve(headers.size());
+    for (const auto header : headers)
+      into.headers.emplace_back(in_place(header.getName().asBytes()), in_place(header.getValue()));
+    into.body = in_place(m.getBody());
   }
 
 private:

@@ -1,0 +1,63 @@
+// Both implementations take eight bytes a step.
+#include "storage/kafka/crc32c.hpp"
+
+#include "storage/model/little_endian.hpp"
+
+#include <array>
+
+namespace waybill::kafka {
+
+namespace {
+
+/// Table n has the remainder of each byte that is followed by n zero bytes.
+constexpr auto crc_tables = [] {
+  constexpr std::uint32_t polynomial = 0x82f63b78;
+  std::array<std::array<std::uint32_t, 256>, 8> tables{};
+  for (std::uint32_t byte = 0; byte < 256; ++byte) {
+    auto crc = byte;
+    for (auto& table : tables) {
+      for (int bit = 0; bit < 8; ++bit)
+        crc = (crc >> 1) ^ ((crc & 1) * polynomial);
+      table[byte] = crc;
+    }
+  }
+  return tables;
+}();
+
+std::uint32_t finish_crc(std::uint32_t crc, std::string_view rest) {
+  for (const char byte : rest)
+    crc = (crc >> 8) ^ crc_tables[0][(crc ^ static_cast<std::uint8_t>(byte)) & 0xff];
+  return ~crc;
+}
+
+#ifdef __x86_64__
+[[gnu::target("sse4.2")]] std::uint32_t crc32c_by_instruction(std::string_view bytes) {
+  std::uint64_t crc = 0xffffffff;
+  for (; bytes.size() >= 8; bytes.remove_prefix(8))
+    crc = __builtin_ia32_crc32di(crc, little_endian::take<std::uint64_t>(bytes.data()));
+  return finish_crc(static_cast<std::uint32_t>(crc), bytes);
+}
+#endif
+
+} // namespace
+
+std::uint32_t crc32c(std::string_view bytes) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("sse4.2"))
+    return crc32c_by_instruction(bytes);
+#endif
+  return crc32c_by_table(bytes);
+}
+
+std::uint32_t crc32c_by_table(std::string_view bytes) {
+  std::uint32_t crc = 0xffffffff;
+  for (; bytes.size() >= 8; bytes.remove_prefix(8)) {
+    const auto word = little_endian::take<std::uint64_t>(bytes.data()) ^ crc;
+    crc = 0;
+    for (std::size_t i = 0; i < 8; ++i)
+      crc ^= crc_tables[7 - i][(word >> (8 * i)) & 0xff];
+  }
+  return finish_crc(crc, bytes);
+}
+
+} // namespace waybill::kafka

@@ -1,0 +1,64 @@
+// Converts between Kafka's record batches (magic 2) and Waybill's batches. No I/O; any thread.
+#pragma once
+
+#include "storage/model/kafka_header.hpp"
+
+#include <span>
+
+namespace waybill::kafka {
+
+struct conversion_limits {
+  std::size_t records_max = 0;
+  std::size_t message_bytes_max = 0; ///< as in `batch_limits`
+  std::size_t batch_bytes_max = 0;   ///< of the converted batch, before compression
+};
+
+struct converted_batch {
+  /// Passes `check_batch`. It is compressed if the records were. A large one has room before it,
+  /// as from `batch_with_room`.
+  shared_bytes batch;
+  std::uint32_t records = 0;
+  std::optional<std::uint64_t> producer_id{}; ///< none: the producer is not idempotent
+  std::uint16_t producer_epoch = 0;
+  std::uint32_t first_sequence = 0;
+  std::int64_t highest_timestamp = -1;
+  /// Of keys, values and headers, if the producer is idempotent. A repeated batch has the same one,
+  /// whatever its timestamps and codec.
+  hash128 content{};
+};
+
+/// Whether conversion may take much longer than the size of these bytes suggests.
+[[nodiscard]] bool has_compression(std::string_view record_batch);
+
+/// @param record_batch exactly one
+/// @errors `damaged`: a wrong CRC; `malformed_batch`, also for a control or transactional batch;
+/// `version_unsupported`: another magic; `message_too_large`, `batch_too_large`
+[[nodiscard]] result<converted_batch> convert(std::string_view record_batch,
+                                              const conversion_limits& limits);
+
+struct encoding_options {
+  message_offset first_offset{}; ///< of the stored batch
+  wall_time stamped{};
+  std::span<const offset_range> visible{}; ///< ascending; may reach beyond the batch
+  std::size_t bytes_max = 0;               ///< of the result, before compression
+  bool takes_first = false;                ///< the first visible record passes `bytes_max`
+  /// None: the codec that the producer used, so that consumers need no other.
+  std::optional<codec> compression{};
+  bool accepts_zstd = true;                ///< else what would be zstd is not compressed
+  header_decoder decode_headers = nullptr; ///< for messages of other protocols
+};
+
+struct encoded_batch {
+  shared_bytes bytes; ///< empty: no record is visible, or none fits
+  std::uint32_t records = 0;
+  message_offset next{}; ///< the first visible record that did not fit, or the batch's end
+};
+
+/// The visible messages of a stored batch, plain or compressed. @errors `damaged`
+[[nodiscard]] result<encoded_batch> encode_records(const shared_bytes& batch,
+                                                   const encoding_options& options);
+
+/// A batch without records that moves a consumer past these offsets, or past 2^31 - 1 of them.
+[[nodiscard]] shared_bytes encode_gap(offset_range gap);
+
+} // namespace waybill::kafka
