@@ -17,6 +17,9 @@ namespace waybill {
   if (is_request_producer(name))
     return failure{ec::not_allowed, "the name " + std::string{name} +
                                         " is reserved for HTTP publishers: choose another"};
+  if (is_kafka_producer(name))
+    return failure{ec::not_allowed, "the name " + std::string{name} +
+                                        " is reserved for Kafka producers: choose another"};
   return std::nullopt;
 }
 

@@ -2,6 +2,7 @@
 #include "net/admin/amqp_message.hpp"
 
 #include "actors/rules/amqp/message_fields.hpp"
+#include "net/admin/kafka_message.hpp"
 #include "net/admin/text.hpp"
 
 #include <algorithm>
@@ -123,7 +124,7 @@ std::string titled_row(std::string title, const std::string& value, std::size_t 
   return title + value + "\n";
 }
 
-header_rows::header_rows(const headers& all) {
+header_rows::header_rows(std::string_view key, const headers& all, std::string_view body) {
   std::set<std::string_view> shown; // a message to a topic has its simple headers twice
   if (const auto found = amqp_fields_in(all)) {
     shown.insert(amqp::message_fields::properties_name);
@@ -139,9 +140,13 @@ header_rows::header_rows(const headers& all) {
       if (shown.insert(each.name).second)
         fields.push_back(header_row(each));
   }
-  for (const auto& [name, value] : all)
-    if (!shown.contains(name))
-      fields.push_back(header_row(name, value));
+  const auto record = kafka::find_header({key, {all.begin(), all.end()}, body});
+  if (record)
+    kafka_record = kafka_text(record->fields);
+  for (std::size_t i = 0; i < all.size(); ++i)
+    if (const auto& [name, value] = all[i];
+        !shown.contains(name) && (!record || i != record->position))
+      fields.push_back(header_row(name, record && record->is_null(i) ? "(null)" : value));
 }
 
 std::string header_rows::text(std::size_t column) const {
@@ -153,6 +158,8 @@ std::string header_rows::text(std::size_t column) const {
     add("Exchange", *exchange);
   if (routing_key && !routing_key->empty())
     add("Routing key", *routing_key);
+  if (kafka_record)
+    add("Kafka", *kafka_record);
   for (const auto& each : properties)
     add("Property", each);
   for (const auto& each : fields)

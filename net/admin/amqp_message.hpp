@@ -21,9 +21,11 @@ WAYBILL_HAS_TABLE(amqp_view);
 
 /// For people, in printable text.
 struct header_rows {
-  explicit header_rows(const headers& all);
+  header_rows(std::string_view key, const headers& all, std::string_view body);
+  explicit header_rows(const headers& all) : header_rows{{}, all, {}} {}
 
   std::optional<std::string> exchange{}, routing_key{};
+  std::optional<std::string> kafka_record{}; ///< what the header `kafka` encodes
   /// Each is `name = value`. `fields` has AMQP's headers in place of those that encode them.
   std::vector<std::string> properties{}, fields{};
 

@@ -27,6 +27,7 @@ WAYBILL_TABLE(message_view, "", "",
                   WAYBILL_JSON(expires, "expires").or_absent(),
                   WAYBILL_JSON(body, "body").as_bytes().or_absent(),
                   WAYBILL_JSON(amqp_fields, "amqp").or_absent(),
+                  WAYBILL_JSON(kafka_fields, "kafka").or_absent(),
               });
 
 std::vector<header_view> header_views(const headers& all) {
@@ -38,9 +39,16 @@ std::vector<header_view> header_views(const headers& all) {
 }
 
 message_view view_of(const message& m) {
-  return {m.id(),      m.key(),       header_views(m.headers()),
-          m.attempt(), m.published(), m.deliver_at(),
-          m.expires(), m.body(),      amqp_view_of(m.headers())};
+  return {m.id(),
+          m.key(),
+          header_views(m.headers()),
+          m.attempt(),
+          m.published(),
+          m.deliver_at(),
+          m.expires(),
+          m.body(),
+          amqp_view_of(m.headers()),
+          kafka_view_of(m.key(), m.headers(), m.body())};
 }
 
 message_view view_of(const std::string& topic, const browsed_message& m) {
@@ -52,7 +60,8 @@ message_view view_of(const std::string& topic, const browsed_message& m) {
           m.deliver_at,
           m.expires,
           m.body,
-          amqp_view_of(m.headers)};
+          amqp_view_of(m.headers),
+          kafka_view_of(m.key, m.headers, m.body)};
 }
 
 std::string envelope_text(const message& m) {

@@ -3,6 +3,7 @@
 
 #include "net/admin/amqp_message.hpp"
 #include "net/admin/answer_json.hpp"
+#include "net/admin/kafka_message.hpp"
 #include "net/client/client.hpp"
 
 #include <string>
@@ -27,6 +28,7 @@ struct message_view {
   wall_time published{}, deliver_at{}, expires{};
   std::optional<std::string_view> body;
   std::optional<amqp_view> amqp_fields{};
+  std::optional<kafka_view> kafka_fields{};
 };
 WAYBILL_HAS_TABLE(message_view);
 [[nodiscard]] message_view view_of(const message& m);

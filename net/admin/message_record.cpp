@@ -3,6 +3,7 @@
 
 #include "net/admin/amqp_message.hpp"
 #include "net/admin/json.hpp"
+#include "net/admin/kafka_message.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/when.hpp"
 
@@ -22,7 +23,7 @@ constexpr std::array known_fields{
     "id",        "key",         "key_base64",   "headers",           "attempt",
     "published", "deliver_at",  "expires",      "settled",           "groups",
     "body",      "body_base64", "filter_error", "transaction_group", "transaction_id",
-    "amqp"};
+    "amqp",      "kafka"};
 
 std::string in_marks(std::string_view name) { return "`" + printable(name, 40) + "`"; }
 
@@ -141,6 +142,10 @@ result<outgoing_message> parse_message(std::string_view line, import_as how) {
     if (object.contains("amqp") && !amqp_view_of(m.headers))
       throw bad_record{"its field `amqp` only shows what the header `amqp` holds, and that header "
                        "is missing: keep `headers` as exported, or remove the field"};
+    if (object.contains("kafka") && !kafka_view_of(m.key, m.headers, m.body))
+      throw bad_record{
+          "its field `kafka` only shows what the header `kafka` holds, and that header "
+          "is missing: keep `headers` as exported, or remove the field"};
     const auto published = read_time(object, "published");
     const auto deliver_at = read_time(object, "deliver_at"), expires = read_time(object, "expires");
     if (how == import_as::new_message)

@@ -3,6 +3,7 @@
 
 #include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/amqp/message_fields.hpp"
+#include "storage/model/kafka_header.hpp"
 
 #include <algorithm>
 #include <array>
@@ -62,8 +63,10 @@ std::string table_of(const message_view& native) {
   table_builder headers;
   if (!native.key.empty())
     headers.text(key_header, native.key);
-  for (const auto& [name, value] : native.headers)
-    headers.text(name, value);
+  const auto record = kafka::find_header(native);
+  for (std::size_t i = 0; i < native.headers.size(); ++i)
+    if (const auto& [name, value] = native.headers[i]; !record || i != record->position)
+      headers.add({name, record && record->is_null(i) ? 'V' : 'S', value});
   return headers.bytes();
 }
 

@@ -8,12 +8,17 @@
 
 namespace waybill::amqp {
 
+struct bound_topic {
+  std::uint32_t partitions = 1;
+  key_partitioner partitioner = key_partitioner::fnv1a;
+};
+
 /// Where a message goes.
 struct route {
   std::vector<queue_ptr> queues{}; ///< each once, however many bindings lead there
   bool is_delayed = false;         ///< it has passed an exchange that heeds `x-delay`
-  /// The topics that are bound. The publisher fills in how many partitions each has.
-  std::map<std::string, std::uint32_t> topics{};
+  /// The topics that are bound. The publisher fills in how each is partitioned.
+  std::map<std::string, bound_topic> topics{};
 };
 
 class topology {

@@ -1,9 +1,12 @@
 // Writes AMQP's typed values as the text that a native producer would have sent.
 #include "actors/rules/filter/header_reader.hpp"
 
+#include "actors/rules/amqp/names.hpp"
+
 #include <bit>
 #include <charconv>
 #include <cstdlib>
+#include <set>
 
 namespace waybill::filtering {
 
@@ -22,6 +25,45 @@ header_value header_reader::find(std::string_view name) {
     return {header_kind::text, *plain};
   const auto field = amqp::find_field(amqp_table(), name);
   return field ? value_of(*field) : header_value{};
+}
+
+std::optional<std::vector<kafka::record_header>>
+header_reader::decode_amqp(const message_view& message) {
+  header_reader reader{message};
+  const auto fields = reader.amqp_fields();
+  if (!fields)
+    return std::nullopt;
+  std::vector<kafka::record_header> all;
+  const auto add = [&](std::string name, const amqp::field& field) {
+    const auto [kind, text] = reader.value_of(field);
+    if (kind == header_kind::text)
+      all.push_back({std::move(name), std::string{text}});
+    else if (kind == header_kind::missing)
+      all.push_back({std::move(name), std::nullopt});
+  };
+  // A message to a topic has its simple headers as plain ones too. Those count, as in `find`.
+  std::set<std::string_view> plain;
+  for (const auto& [name, value] : message.headers)
+    if (name != amqp::message_fields::properties_name &&
+        name != amqp::message_fields::address_name) {
+      plain.insert(name);
+      all.push_back({std::string{name}, std::string{value}});
+    }
+  for (const auto& each : amqp::fields_of(fields->given.headers()))
+    if (!plain.contains(each.name) && (each.name != amqp::key_header || message.key.empty()))
+      add(std::string{each.name}, each);
+  const auto add_field = [&](std::string_view name) {
+    if (const auto found = fields->find(name))
+      add("amqp." + std::string{name}, *found);
+  };
+  if (fields->exchange != amqp::topics_exchange) {
+    add_field("exchange");
+    add_field("routing_key");
+  }
+  for (const auto name : amqp::property_names)
+    if (name != "delivery_mode") // every stored message is persistent
+      add_field(name);
+  return all;
 }
 
 std::optional<std::string_view> header_reader::find_plain(std::string_view name) const {

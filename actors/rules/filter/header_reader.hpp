@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/rules/amqp/message_fields.hpp"
-#include "storage/model/records_codec.hpp"
+#include "storage/model/kafka_header.hpp"
 
 #include <array>
 #include <cstdint>
@@ -32,6 +32,11 @@ public:
   /// The first header of this name; `amqp.NAME` is an AMQP message's exchange, routing key or
   /// property. Its text is valid until the next call.
   [[nodiscard]] header_value find(std::string_view name);
+
+  /// A `kafka::header_decoder` for messages that were published over AMQP: their headers but for
+  /// tables and arrays, and then their address and properties, under the names that `find` takes.
+  [[nodiscard]] static std::optional<std::vector<kafka::record_header>>
+  decode_amqp(const message_view& message);
 
 private:
   [[nodiscard]] std::optional<std::string_view> find_plain(std::string_view name) const;

@@ -38,7 +38,7 @@ std::string short_text(const std::string& topic, const browsed_message& m, std::
 
 std::string whole_text(const std::string& topic, const browsed_message& m,
                        const std::vector<group_standing>& groups, std::string_view queue) {
-  const header_rows rows{m.headers};
+  const header_rows rows{m.key, m.headers, m.body};
   const std::size_t column = rows.exchange ? 12 : 11;
   const auto shown_row = [column](std::string title, const std::string& value) {
     return admin::titled_row(std::move(title), value, column);
