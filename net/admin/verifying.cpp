@@ -83,11 +83,15 @@ void verifier::verify(admin_api& depot, const std::vector<std::string>& texts,
   const auto known = ask_all(depot, parsed);
   for (std::size_t i = 0; i < texts.size(); ++i) {
     const auto found = known[i] ? in_words_of(*known[i]) : ask(depot, parsed[i]);
-    ++asked_;
-    unasked_ += found.verdict == "not-asked" ? 1 : 0;
-    good_ += found.good ? 1 : 0;
+    count(found);
     tell(texts[i], found);
   }
+}
+
+void verifier::count(const receipt_verdict& found) {
+  ++asked_;
+  unasked_ += found.verdict == "not-asked" ? 1 : 0;
+  good_ += found.good ? 1 : 0;
 }
 
 json verifier::summary() const {

@@ -36,6 +36,8 @@ public:
   using listener = std::function<void(const std::string& text, const receipt_verdict&)>;
   /// `tell` hears of each text in turn, and may throw to end the call.
   void verify(admin_api& depot, const std::vector<std::string>& texts, const listener& tell);
+  /// Counts a verdict that was reached in another way.
+  void count(const receipt_verdict& found);
 
   [[nodiscard]] std::uint64_t asked() const { return asked_; } ///< any thread
   [[nodiscard]] std::uint64_t proved() const { return good_; }

@@ -1,5 +1,6 @@
 // `waybill verify`: is exactly this message in the log?
 #include "apps/waybill/audit/receipts_input.hpp"
+#include "apps/waybill/audit/record_verifier.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
@@ -18,6 +19,7 @@ constexpr const char* verify_explanation =
     R"(Example:
   waybill verify orders/0/17@1.9.00112233445566778899aabbccddeeff
   waybill verify --file receipts.txt --quiet
+  waybill verify --records delivered.txt
 
 Prints a verdict for each receipt. In a --file, empty lines, comments (#), and white space or quotes
 around a receipt are ignored. The file may have been saved by Windows or a spreadsheet, also as
@@ -34,8 +36,14 @@ UTF-16.
 The line of a prepared message that is not committed adds "transaction undecided", "transaction
 rolled back" or "transaction outcome unknown". Its receipt is valid all the same.
 
-Offline partitions are checked too, including damaged ones. A message that is in-log there is
-delivered when the partition is back online.
+Kafka's producers get no receipts. For --records, write a line from each delivery report:
+TOPIC/PARTITION/OFFSET, then a space, comma, semicolon or tab, and then the SHA-256 of the key's
+length in bytes, a colon, the key and the value. Null counts as empty. For the key "id7" and the
+value "paid" that is `printf 3:id7paid | sha256sum`. A record is "different" if its hash is. The hash
+of a dropped record cannot be compared, and a record's partition must be online.
+
+With receipts, offline partitions are checked too, including damaged ones. A message that is in-log
+there is delivered when the partition is back online.
 
 In a cluster, every reachable replica is checked, and the line shows how many of them have or had
 the message. A receipt fails if any replica has a different message at its position, or has lost it.
@@ -48,7 +56,7 @@ constexpr std::size_t asked_at_once = 10'000;
 
 struct verify_settings {
   std::vector<std::string> receipts;
-  std::string file;
+  std::string file, records;
   bool quiet = false;
 };
 
@@ -78,15 +86,15 @@ public:
       const progress shown{c_.err, [this] { return progress_line(); }};
       for (const auto& text : s_.receipts)
         add(depot, text);
-      if (!s_.file.empty())
+      if (!file_.empty())
         read_receipts(
-            s_.file, [&](std::string_view text) { add(depot, text); },
-            [&] { verify_waiting(depot); }, [this](double fraction) { fraction_ = fraction; });
+            file_, [&](std::string_view text) { add(depot, text); }, [&] { verify_waiting(depot); },
+            [this](double fraction) { fraction_ = fraction; });
       verify_waiting(depot);
       print(pending_);
     }
     const auto good = verifier_.proved(), asked = verifier_.asked(), unasked = verifier_.unasked();
-    std::string sum = counted(good, "receipt") + " verified, " + grouped(asked - good) + " not";
+    std::string sum = counted(good, noun_) + " verified, " + grouped(asked - good) + " not";
     sum += unasked == 0 ? "." : "; of these, " + grouped(unasked) + " could not be checked.";
     if (c_.json_wanted)
       print(json_line(verifier_.summary()));
@@ -94,20 +102,32 @@ public:
       c_.err.note(sum);
     if (asked == 0)
       throw client_error{
-          {ec::bad_argument,
-           "`" + s_.file +
-               "` contains no receipt, so nothing was verified: did the job that writes it fail?"}};
+          {ec::bad_argument, "`" + file_ + "` contains no " + noun_ +
+                                 ", so nothing was verified: did the job that writes it fail?"}};
     return good == asked ? status::done : status::failed;
   }
 
 private:
   void add(client& depot, std::string_view text) {
+    if (!s_.records.empty() && is_records_heading(text))
+      return;
     waiting_.emplace_back(bare_line(text));
     if (waiting_.size() >= asked_at_once)
       verify_waiting(depot);
   }
 
+  void verify_records(client& depot) {
+    const auto lines = std::exchange(waiting_, {});
+    const auto verdicts = records_.verify(depot, lines);
+    for (std::size_t i = 0; i < lines.size(); ++i) {
+      verifier_.count(verdicts[i]);
+      tell(lines[i], verdicts[i]);
+    }
+  }
+
   void verify_waiting(client& depot) {
+    if (!s_.records.empty())
+      return verify_records(depot);
     verifier_.verify(
         depot, std::exchange(waiting_, {}),
         [this](const std::string& text, const receipt_verdict& found) {
@@ -140,17 +160,20 @@ private:
   std::string progress_line() const {
     const double took =
         std::chrono::duration<double>(std::chrono::steady_clock::now() - start_).count();
-    return progress_text({verifier_.asked(), "receipt", took, fraction_});
+    return progress_text({verifier_.asked(), noun_, took, fraction_});
   }
 
   context& c_;
   const verify_settings& s_;
+  const std::string& file_ = s_.records.empty() ? s_.file : s_.records;
+  const char* const noun_ = s_.records.empty() ? "receipt" : "record";
   const bool is_on_terminal_ = ::isatty(STDOUT_FILENO) == 1;
   const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
   std::atomic<double> fraction_ = -1; // read by the progress thread
   std::vector<std::string> waiting_;
   std::string pending_;
   verifier verifier_;
+  record_verifier records_;
 };
 
 } // namespace
@@ -162,11 +185,19 @@ void add_verify_command(command_spec& app, context& c) {
   command->add_option("RECEIPT", s->receipts, "TOPIC/PARTITION/OFFSET@EPOCH.INDEX.HASH");
   command->add_option("--file", s->file, "File with one receipt per line; - for standard input")
       ->type_name("FILE");
+  command
+      ->add_option(
+          "--records", s->records,
+          "File with the position and hash of one Kafka record per line; - for standard input")
+      ->type_name("FILE");
   command->add_flag("--quiet", s->quiet, "Print only the receipts that fail");
   command->footer(verify_explanation);
   command->callback([s, &c] {
     c.run = [s, &c] {
-      if (s->receipts.empty() && s->file.empty())
+      const bool has_receipts = !s->receipts.empty() || !s->file.empty();
+      if (has_receipts && !s->records.empty())
+        throw usage_error{"Verify receipts and --records in separate commands."};
+      if (!has_receipts && s->records.empty())
         throw usage_error{"Specify receipts, or a --file that contains them."};
       return verify_run{c, *s}.run();
     };
