@@ -28,7 +28,16 @@ const std::string too_many_passwords =
 } // namespace
 
 login_verdict login_desk::judge(const attempt& what) const {
-  return judge_login(*users_.table(), users_.how(), what.claim, tls::time_now());
+  const auto users = users_.table();
+  if (!what.scram)
+    return judge_login(*users, users_.how(), what.claim, tls::time_now());
+  const auto* const token = what.scram->proved_token(*users);
+  if (!token)
+    return wrong_scram_proof(*users, what.claim.user);
+  return judge_login(
+      *users, users_.how(),
+      {what.claim.user, login_claim::kind::token, token->id, token->hash, what.claim.from},
+      tls::time_now());
 }
 
 void login_desk::log_in(login_request what, std::function<void(login_outcome)> then) {
@@ -40,12 +49,15 @@ void login_desk::log_in(login_request what, std::function<void(login_outcome)> t
   } else if (!what.given.empty()) {
     claim.shows = login_claim::kind::password;
   }
+  // A login by token must not reset the count of wrong passwords.
+  const auto guessed = what.scram ? "/scram/" + claim.user : claim.user;
   const attempt one{claim,
                     what.given,
                     {ip_network::of_client(claim.from.address),
-                     claim.token_id.empty() ? claim.user : "/" + claim.token_id},
+                     claim.token_id.empty() ? guessed : "/" + claim.token_id},
                     claim.shows == login_claim::kind::password ? mark_of(what.given, {}) : "",
-                    std::move(then)};
+                    std::move(then),
+                    std::move(what.scram)};
   milliseconds wait{};
   {
     const std::lock_guard lock{guard_};
@@ -147,7 +159,7 @@ void login_desk::admit(const attempt& what, const identity& who) {
     pace_.succeeded(what.guesser);
   }
   if (who.by == identity::kind::token)
-    note_use(who);
+    note_use(who, what.given);
   if (who.by == identity::kind::certificate)
     look_at_certificate(who, what.claim.from.certificate_lifetime);
   what.then(who);
@@ -167,7 +179,7 @@ void login_desk::refuse(const attempt& what, const login_refused& why) {
   what.then(why);
 }
 
-void login_desk::note_use(const identity& who) {
+void login_desk::note_use(const identity& who, const secret& token) {
   const auto now = tls::time_now();
   {
     const std::lock_guard lock{guard_};
@@ -176,7 +188,8 @@ void login_desk::note_use(const identity& who) {
     else
       return;
   }
-  users_.change({.name = who.user, .seen = who.proof}, [](const result<user>&) {});
+  users_.change(
+      {.name = who.user, .seen = who.proof}, [](const result<user>&) {}, token);
 }
 
 void login_desk::look_at_certificate(const identity& who, milliseconds lifetime) {

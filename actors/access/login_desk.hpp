@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/access/access_log.hpp"
-#include "actors/access/secrets.hpp"
+#include "actors/access/scram.hpp"
 #include "actors/access/traffic.hpp"
 #include "actors/access/user_store.hpp"
 #include "actors/rules/access/check_queue.hpp"
@@ -19,6 +19,7 @@ struct login_request {
   std::string user;
   secret given; ///< a password or a token
   visitor_origin from;
+  std::shared_ptr<const scram_exchange> scram{}; ///< with its proof, in place of `given`
 };
 using login_outcome = std::variant<identity, login_refused>;
 
@@ -50,6 +51,7 @@ private:
     login_pace::guesser guesser;
     std::string mark; ///< of its password; empty: it has none
     std::function<void(login_outcome)> then;
+    std::shared_ptr<const scram_exchange> scram;
   };
   using password_attempt = std::pair<attempt, check_password>;
   static constexpr std::size_t waiting_logins_max = 20'000;
@@ -63,7 +65,7 @@ private:
   void expire_waiting();
   void admit(const attempt& what, const identity& who);
   void refuse(const attempt& what, const login_refused& why);
-  void note_use(const identity& who);
+  void note_use(const identity& who, const secret& token);
   void look_at_certificate(const identity& who, milliseconds lifetime);
   [[nodiscard]] login_verdict judge(const attempt& what) const;
   [[nodiscard]] bool is_remembered(const attempt& what, const check_password& asked);

@@ -3,6 +3,7 @@
 
 #include "actors/rules/access/passwords.hpp"
 #include "tls/authority.hpp"
+#include "tls/sha256.hpp"
 
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
@@ -37,12 +38,6 @@ std::string in_hex(const digest& bytes) {
   return text;
 }
 
-std::string sha256(std::string_view text) {
-  digest made{};
-  SHA256(bytes_of(text), text.size(), made.data());
-  return in_hex(made);
-}
-
 std::optional<std::string> scrypt(const secret& password, const std::string& salt) {
   digest made{};
   const auto text = password.reveal();
@@ -58,7 +53,7 @@ secret::~secret() { OPENSSL_cleanse(text_.data(), text_.size()); }
 
 secret make_token() {
   const auto text = std::string{token_mark} + tls::random_text(id_letters + random_letters);
-  return secret{text + sha256(text).substr(0, checksum_letters)};
+  return secret{text + tls::sha256_hex(text).substr(0, checksum_letters)};
 }
 
 bool is_token(const secret& given) { return given.reveal().starts_with(token_mark); }
@@ -67,7 +62,7 @@ std::string token_id(const secret& token) {
   return std::string{token.reveal().substr(token_mark.size(), id_letters)};
 }
 
-std::string token_hash(const secret& token) { return sha256(token.reveal()); }
+std::string token_hash(const secret& token) { return tls::sha256_hex(token.reveal()); }
 
 result<std::string> hash_password(const secret& password) {
   if (const auto allowed = check_new_password(password.reveal()); !allowed)

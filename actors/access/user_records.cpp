@@ -27,10 +27,14 @@ user user_from(std::string_view name, const json& from) {
     if (const auto known = parse_grant(each))
       made.grants.push_back(*known);
   for (const auto& each : from.value("tokens", json::array()))
-    made.tokens.push_back({each.at("id").get<std::string>(), each.at("name").get<std::string>(),
-                           each.at("sha256").get<std::string>(), time_in(each, "made"),
-                           time_in(each, "ends"), time_in(each, "seen"),
-                           each.value("from", words{})});
+    made.tokens.push_back({each.at("id").get<std::string>(),
+                           each.at("name").get<std::string>(),
+                           each.at("sha256").get<std::string>(),
+                           time_in(each, "made"),
+                           time_in(each, "ends"),
+                           time_in(each, "seen"),
+                           each.value("from", words{}),
+                           {each.value("scram_sha256", ""), each.value("scram_sha512", "")}});
   const auto limits = from.value("limits", json::object());
   for (std::size_t i = 0; i < user_limit_names.size(); ++i)
     if (const auto found = limits.find(std::string{user_limit_names[i]}); found != limits.end())
@@ -55,7 +59,9 @@ std::string to_text(const user& who) {
                               {"made", each.made.time_since_epoch().count()},
                               {"ends", each.ends.time_since_epoch().count()},
                               {"seen", each.seen.time_since_epoch().count()},
-                              {"from", each.from}});
+                              {"from", each.from},
+                              {"scram_sha256", each.scram[0]},
+                              {"scram_sha512", each.scram[1]}});
   for (std::size_t i = 0; i < user_limit_names.size(); ++i)
     if (who.limits[i])
       made["limits"][std::string{user_limit_names[i]}] = *who.limits[i];

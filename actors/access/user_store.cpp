@@ -3,6 +3,7 @@
 // it is read. If the coordinator lacks a record, or has a lower serial, it has lost the record.
 #include "actors/access/user_store.hpp"
 
+#include "actors/access/scram.hpp"
 #include "actors/access/user_records.hpp"
 #include "actors/context.hpp"
 #include "storage/job_queue.hpp"
@@ -200,7 +201,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     is_writing_back = false;
   }
 
-  result<user> change(const user_change& what) {
+  result<user> change(const user_change& what, const secret& token) {
     if (!is_valid_name(what.name)) // the name becomes part of a key
       return changed({}, nullptr, what, {});
     // The previous release would drop the grant when it changes the user.
@@ -217,6 +218,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
           if (!next)
             return next.error();
           made = *next;
+          add_scram_verifiers(made, token);
           return to_text(made);
         });
     return done ? result<user>{std::move(made)} : done.error();
@@ -313,9 +315,10 @@ void user_store::catch_up(std::function<void()> then) {
     impl_->catching_up.push_back(std::move(then));
 }
 
-void user_store::change(user_change what, std::function<void(result<user>)> then) {
+void user_store::change(user_change what, std::function<void(result<user>)> then,
+                        const secret& token) {
   if (!impl_->writes.add(
-          [i = impl_.get(), what = std::move(what), then] { then(i->change(what)); }))
+          [i = impl_.get(), what = std::move(what), then, token] { then(i->change(what, token)); }))
     then(too_many_changes());
 }
 

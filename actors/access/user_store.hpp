@@ -3,6 +3,7 @@
 // the last table counts.
 #pragma once
 
+#include "actors/access/secrets.hpp"
 #include "actors/rules/access/logins.hpp"
 
 #include <functional>
@@ -46,8 +47,9 @@ public:
   void catch_up(std::function<void()> then);
 
   /// Answers once the coordinator and this node's table have the change.
+  /// @param token one of the user, which gets its SCRAM verifiers; or empty
   /// @errors as `changed`; `overloaded`, `timed_out`: the coordinator has not confirmed the change
-  void change(user_change what, std::function<void(result<user>)> then);
+  void change(user_change what, std::function<void(result<user>)> then, const secret& token = {});
   void ban(std::string node, bool is_banned, std::function<void(result<void>)> then);
 
 private:

@@ -50,6 +50,7 @@ struct user_request {
   user_change change;
   secret password{};
   std::string logged{}; ///< as the command line would say it
+  secret token{};       ///< the one that `change` adds, if any
 };
 
 /// The access log's line for a call under way. The line is always written, because a call may take

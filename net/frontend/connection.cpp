@@ -146,15 +146,49 @@ void connection::spare_until(milliseconds when) {
 
 void connection::log_in(std::string user, const secret& given, client_options options,
                         callback<result<void>> then) {
+  if (!given.empty() && !is_token(given))
+    spare_until(milliseconds::max());
+  start_login({std::move(user), given, origin_for(given)}, std::move(options), std::move(then));
+}
+
+void connection::scram_step(scram_mechanism mechanism, std::string_view message,
+                            client_options options, callback<result<std::string>> then) {
+  const auto refuse = [&](const failure& why) {
+    log_refusal(why.detail);
+    then(why);
+  };
+  const auto exchange = std::exchange(scram_, nullptr);
+  if (!exchange) {
+    auto begun = scram_exchange::begin(mechanism, message);
+    if (!begun)
+      return refuse(begun.error());
+    scram_ = std::make_shared<scram_exchange>(*std::move(begun));
+    return then(scram_->server_first());
+  }
+  if (const auto read = exchange->read_proof(message); !read)
+    return refuse(read.error());
+  auto answer = [this, exchange, then = std::move(then)](const result<void>& outcome) {
+    if (!outcome)
+      return then(outcome.error());
+    const auto users = loop_.node().access.users->table();
+    if (const auto* const token = exchange->proved_token(*users))
+      return then(exchange->server_final(*token));
+    log_out();
+    then(failure{ec::not_allowed, "the token was revoked during the login"});
+  };
+  start_login({exchange->user_name(), {}, {address(), stream_.origin().is_local}, exchange},
+              std::move(options), std::move(answer));
+}
+
+void connection::start_login(login_request request, client_options options,
+                             callback<result<void>> then) {
   auto& logins = *loop_.node().access.logins;
   callback<result<void>> if_connected = [alive = std::weak_ptr{is_alive_},
                                          then = std::move(then)](const result<void>& outcome) {
     if (!alive.expired())
       then(outcome);
   };
-  if (!given.empty() && !is_token(given))
-    spare_until(milliseconds::max());
-  logins.log_in({std::move(user), given, origin_for(given)},
+  logins.log_in(std::move(request),
                 loop_.from_any_thread<login_outcome>(
                     [this, alive = std::weak_ptr{is_alive_}, began = loop_.now(),
                      options = std::move(options),

@@ -2,6 +2,7 @@
 // the login and its timeout. A protocol derives from this. On the loop.
 #pragma once
 
+#include "actors/access/scram.hpp"
 #include "net/frontend/client_context.hpp"
 #include "net/frontend/connection_table.hpp"
 #include "tls/stream.hpp"
@@ -55,6 +56,10 @@ public:
   /// One at a time. `then` is dropped if the connection ends first. @pre `client` is null
   void log_in(std::string user, const secret& given, client_options options,
               callback<result<void>> then);
+  /// A login by SCRAM: call it with each of the client's two messages, as `log_in`. `then` gets the
+  /// server's message, possibly at once.
+  void scram_step(scram_mechanism mechanism, std::string_view message, client_options options,
+                  callback<result<std::string>> then);
   /// Null until a login has succeeded.
   [[nodiscard]] const client_context::pointer& client() const { return client_; }
   void log_out();
@@ -77,6 +82,7 @@ private:
   /// Ready when the client has had its time to log in, and has not.
   [[nodiscard]] kj::Promise<void> login_expires(milliseconds after);
   [[nodiscard]] visitor_origin origin_for(const secret& given) const;
+  void start_login(login_request request, client_options options, callback<result<void>> then);
   void finish_login(const login_outcome& outcome, milliseconds began, client_options options,
                     const callback<result<void>>& then);
   [[nodiscard]] result<void> enter(client_login login, client_options options);
@@ -91,6 +97,7 @@ private:
   milliseconds spared_until_{0};
   bool is_secured_ = false, is_established_ = false;
   client_context::pointer client_;
+  std::shared_ptr<scram_exchange> scram_; ///< between the client's two messages
   const std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);
   kj::PromiseFulfillerPair<void> cut_ = kj::newPromiseAndFulfiller<void>();
 };

@@ -10,17 +10,12 @@ namespace {
 constexpr std::size_t user_text_bytes_max = 256;
 constexpr milliseconds token_duration_max = std::chrono::hours{100 * 366 * 24};
 
-struct checked_change {
-  user_request request;
-  secret token{}; ///< the new one, if any
-};
-
 class change_checker {
 public:
-  result<checked_change> check(const model::change_user_request& from) && {
+  result<user_request> check(const model::change_user_request& from) && {
     using action = model::change_user_request::action;
     const auto& update = from.update;
-    auto& change = made_.request.change;
+    auto& change = made_.change;
     change.what = from.what == action::add      ? user_change::kind::add
                   : from.what == action::remove ? user_change::kind::remove
                                                 : user_change::kind::set;
@@ -36,17 +31,17 @@ public:
     check_secrets(update);
     check_limits(update);
     change.ends_connections = update.end_connections;
-    made_.request.logged = logged_ + (change.ends_connections ? " --end-connections" : "");
-    return wrong_ ? result<checked_change>{*wrong_} : std::move(made_);
+    made_.logged = logged_ + (change.ends_connections ? " --end-connections" : "");
+    return wrong_ ? result<user_request>{*wrong_} : std::move(made_);
   }
 
 private:
   void check_secrets(const user_update& update) {
-    auto& change = made_.request.change;
+    auto& change = made_.change;
     if (update.password) {
-      made_.request.password = secret{text(*update.password)};
+      made_.password = secret{text(*update.password)};
       change.password = "";
-      logged_ += made_.request.password.empty() ? " --no-password" : " --password";
+      logged_ += made_.password.empty() ? " --no-password" : " --password";
     }
     change.revoked = text(update.revoke);
     if (is_token(secret{change.revoked})) // a whole token, which no log may hold
@@ -74,8 +69,7 @@ private:
                                     "and deliver-bytes"};
         return;
       }
-      made_.request.change.limits[static_cast<user_limit>(known - user_limit_names.begin())] =
-          value;
+      made_.change.limits[static_cast<user_limit>(known - user_limit_names.begin())] = value;
       logged_ += " --limit " + name + "=" + (value ? std::to_string(*value) : "default");
     }
   }
@@ -107,7 +101,7 @@ private:
     return all;
   }
 
-  checked_change made_;
+  user_request made_;
   std::string logged_;
   std::optional<failure> wrong_;
 };
@@ -158,13 +152,12 @@ void serve(client_context& client, const model::change_user_request& request,
     return client.authorize({need{}}, [then, why = checked.error()](const result<void>& granted) {
       then(granted ? why : granted.error());
     });
-  client.change_user(checked->request,
-                     [then, token = checked->token](const result<user_details>& made) {
-                       if (!made)
-                         return then(made.error());
-                       then(model::erased_answer<model::change_user_request>(
-                           {info_of(*made), std::string{token.reveal()}}));
-                     });
+  client.change_user(*checked, [then, token = checked->token](const result<user_details>& made) {
+    if (!made)
+      return then(made.error());
+    then(model::erased_answer<model::change_user_request>(
+        {info_of(*made), std::string{token.reveal()}}));
+  });
 }
 
 void serve(client_context& client, const model::ban_node_request& request,

@@ -70,14 +70,15 @@ void client_context::apply_change(const user_request& request,
                            "zookeeper.secret from `waybill certs new` into tls.directory on every "
                            "node, or set coordinator.user and coordinator.secret-file"});
   if (request.password.empty())
-    return access.users->change(request.change, changed);
-  access.logins->hash(request.password, [store = access.users, change = request.change,
-                                         changed](const result<std::string>& hash) mutable {
-    if (!hash)
-      return changed(hash.error());
-    change.password = *hash;
-    store->change(std::move(change), changed);
-  });
+    return access.users->change(request.change, changed, request.token);
+  access.logins->hash(request.password,
+                      [store = access.users, change = request.change, token = request.token,
+                       changed](const result<std::string>& hash) mutable {
+                        if (!hash)
+                          return changed(hash.error());
+                        change.password = *hash;
+                        store->change(std::move(change), changed, token);
+                      });
 }
 
 void client_context::ban_node(std::string name, node_ban ban, callback<result<void>> then) {

@@ -144,6 +144,16 @@ login_refused wrong_password(const check_password& asked) {
                                         : "the password of " + asked.then.user + " is wrong");
 }
 
+login_refused wrong_scram_proof(const user_table& table, const std::string& name) {
+  const auto* const who = table.find(name);
+  auto refusal = who ? wrong_login("the SCRAM proof fits no token of " + name) : wrong_password({});
+  const auto lacks_verifier = [](const user_token& each) { return each.scram.front().empty(); };
+  if (who && std::ranges::any_of(who->tokens, lacks_verifier))
+    refusal.reason += "; a token from an older release needs one login without SCRAM first";
+  refusal.told.detail += "; SCRAM takes a token, and a password needs the mechanism PLAIN";
+  return refusal;
+}
+
 const user* standing_of(const user_table& table, openness how, const identity& who, wall_time now) {
   using enum identity::kind;
   if (who.by == owner)

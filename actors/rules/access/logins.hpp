@@ -63,6 +63,9 @@ using login_verdict = std::variant<identity, check_password, login_refused>;
 /// The answer when `check_password` has failed.
 [[nodiscard]] login_refused wrong_password(const check_password& asked);
 
+/// The answer to a SCRAM proof that fits no token of the user of this name.
+[[nodiscard]] login_refused wrong_scram_proof(const user_table& table, const std::string& name);
+
 /// The user whose grants and limits apply to `who` now. Null: the connection must end.
 [[nodiscard]] const user* standing_of(const user_table& table, openness how, const identity& who,
                                       wall_time now);

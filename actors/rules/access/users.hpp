@@ -26,6 +26,8 @@ struct user_token {
   std::string hash;                 ///< SHA-256 of the whole token, in hex
   wall_time made{}, ends{}, seen{}; ///< the clock's epoch: never
   std::vector<std::string> from{};  ///< networks; none: any
+  /// By `scram_mechanism`: the stored key and the server key, in base64. Empty: there are none yet.
+  std::array<std::string, 2> scram{};
   friend bool operator==(const user_token&, const user_token&) = default;
 };
 
