@@ -93,7 +93,9 @@ void connection::answer_token(slot& to, const result<std::string>& token) {
   writer out{to.header.format};
   if (!token) {
     const auto& why = token.error();
-    if (to.header.info && !retry_can_help(why.code) && why.code != ec::limit_reached) {
+    if (retry_can_help(why.code) || why.code == ec::limit_reached) {
+      log_refusal(why.detail);
+    } else if (to.header.info) {
       write_sasl_authenticate(out, {error::sasl_authentication_failed, why.detail}, {});
       respond(to, out.take());
     }
