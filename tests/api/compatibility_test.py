@@ -342,6 +342,19 @@ def tools(r: Recorder) -> None:
         list(pool.map(r.run, benchmarks))
 
 
+def kafka_options(r: Recorder) -> None:
+    r.run_all("""
+        topic create prices --partitioner murmur2 --keep 36500d --kafka-config cleanup.policy=compact
+        topic create other --partitioner crc32
+        topic set prices --fetch-ignores-times
+        topic describe prices
+        group set prices billing --kind offsets""")
+    r.ask_all("""
+        PUT /v1/topics/rates {"partitioner": "murmur2", "kafka_configs": {"segment.ms": "1000"}}
+        PATCH /v1/topics/rates {"fetch_ignores_times": true}
+        PATCH /v1/topics/prices/groups/billing {"kind": "leases"}""")
+
+
 def lost_messages(r: Recorder, s: Served) -> None:
     s.node.stop()
     shutil.copytree(s.work / "data", s.work / "old", ignore=shutil.ignore_patterns("*.sock*"))
@@ -378,7 +391,7 @@ def main() -> None:
         consumer.declare("jobs")
         consumer.subscribe()
         for cases in (topics, messages, views, backups, removals, users, definitions, databases, filters, transactions,
-                      amqp_definitions, tools):
+                      amqp_definitions, tools, kafka_options):
             cases(r)
         consumer.close()
         lost_messages(r, s)
