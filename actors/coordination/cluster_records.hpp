@@ -32,6 +32,7 @@ struct topic_record {
   durability confirms = durability::replicated;
   /// That each partition should have, also while it has fewer; 0: nobody knows.
   std::uint32_t replicas = 0;
+  kafka_topic_options kafka{};
 };
 
 /// Key: `nodes/NAME`; there as long as the node's process has a session with the coordinator.
