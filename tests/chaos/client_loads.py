@@ -1,4 +1,4 @@
-"""The AMQP and HTTP clients of a chaos run, each kind in a process of its own: pika is a package of Debian's Python."""
+"""The AMQP, HTTP and Kafka clients of a chaos run, each kind in a process of its own, under Debian's Python."""
 import os
 import subprocess
 import sys
@@ -11,6 +11,7 @@ from cluster import USER, Cluster
 QUEUE = "chaos-amqp"
 ROUTED_QUEUES = ["chaos-fanout", "chaos-bound"]
 HTTP_TOPIC, HTTP_GROUP = "chaos-http", "web"
+KAFKA_TOPIC, KAFKA_PARTITIONS = "chaos-kafka", 4
 HERE = Path(__file__).resolve().parent
 BEGIN_PATIENCE = 60  # seconds
 SETTLE_PATIENCE = 120  # seconds once all is healed; longer than the lease of a message that a dead node had
@@ -70,3 +71,10 @@ def start_http(cluster: Cluster) -> ClientLoad:
     cluster.create_group(HTTP_TOPIC, HTTP_GROUP)
     arguments = ["--servers", ",".join(map(cluster.http_at, cluster.nodes)), "--topic", HTTP_TOPIC, "--group", HTTP_GROUP]
     return ClientLoad("http", cluster, "http_clients.py", arguments, [HTTP_TOPIC])
+
+
+def start_kafka(cluster: Cluster) -> ClientLoad:
+    cluster.create_topic(KAFKA_TOPIC, KAFKA_PARTITIONS)
+    arguments = ["--servers", ",".join(map(cluster.kafka_at, cluster.nodes)), "--topic", KAFKA_TOPIC,
+                 "--partitions", str(KAFKA_PARTITIONS), "--user", USER]
+    return ClientLoad("kafka", cluster, "kafka_clients.py", arguments, [KAFKA_TOPIC])

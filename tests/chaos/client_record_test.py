@@ -42,6 +42,19 @@ class Verdicts(unittest.TestCase):
         found = judge(record("12", "12", "1") + "consu", "amqp", is_whole=False)
         self.assertEqual((found.violations, found.counts["missing"]), ([], 1))
 
+    def test_kafka_clients_may_read_a_record_again_and_find_a_later_commit(self) -> None:
+        lines = "stored 0 0 2\nstored 1 0 1\nstored 0 0 2\nposition 0 1 1\nposition 0 1 2\n"
+        self.assertEqual(judge(record("12", "12", "212") + lines, "kafka", is_whole=True).violations, [])
+
+    def test_each_broken_promise_to_kafka_clients_is_named(self) -> None:
+        for lines, words in (("stored 0 0 1\nstored 0 1 1\n", "messages were stored twice: 1"),
+                             ("stored 0 7 1\nstored 0 7 2\n", "offsets held two messages: 0/7"),
+                             ("stored 0 10 1\nstored 0 9 2\n", "messages were overtaken: 1"),
+                             ("position 3 1 -1001\n", "commits were forgotten: 3/1 became -1001"),
+                             ("failed _FATAL\n", "errors reached the application: _FATAL")):
+            self.assertEqual(judge(record("12", "12", "12") + lines, "kafka", is_whole=True).violations,
+                             [f"over Kafka's protocol 1 {words}"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -100,11 +100,12 @@ def zookeeper_at(work: pathlib.Path, address: str, inside: list[str]) -> Process
 
 class Cluster:
     """`findings`: where it puts down what a cluster must not do. `closed`: with TLS everywhere, and a user for
-    all clients that this process starts. `amqp`: nodes listen for that too"""
+    all clients that this process starts. `amqp`, `kafka`: nodes listen for these too"""
 
-    def __init__(self, programs, work, network, nodes, findings, closed=False, amqp=False):
+    def __init__(self, programs, work, network, nodes, findings, closed=False, amqp=False, kafka=False):
         self.closed = closed
         self.amqp = amqp
+        self.kafka = kafka
         self.beside = []  # further topics, which whoever waits for a topic's replicas or epochs waits for too
         self.programs = programs
         self.work = work
@@ -124,6 +125,9 @@ class Cluster:
     def amqp_at(self, name: str) -> str:
         return self.at(name, 5672)
 
+    def kafka_at(self, name: str) -> str:
+        return self.at(name, 9092)
+
     def http_at(self, name: str) -> str:
         return self.at(name, 7413)
 
@@ -134,7 +138,8 @@ class Cluster:
                               f"--node.actor-listen={self.at(name, 7412)}", f"--http.listen={self.http_at(name)}",
                               f"--http.probe-listen={self.at(name, PROBE_PORT)}",
                               f"--coordinator.servers={self.at(ZOOKEEPER, 2181)}", *self.security_of(name), *SETTINGS,
-                              *([f"--amqp.listen={self.amqp_at(name)}"] if self.amqp else [])],
+                              *([f"--amqp.listen={self.amqp_at(name)}"] if self.amqp else []),
+                              *([f"--kafka.listen={self.kafka_at(name)}"] if self.kafka else [])],
                        self.work / f"node-{name}.log", self.work,
                        {"LD_PRELOAD": str(self.programs.machine_faults),
                         "WAYBILL_SYNC_FAULTS": str(self.sync_faults(name)),

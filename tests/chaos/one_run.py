@@ -13,7 +13,7 @@ import node_logs
 import plan
 import report
 from backup import Backup
-from client_loads import start_amqp, start_http
+from client_loads import start_amqp, start_http, start_kafka
 from cluster import ZOOKEEPER, Cluster
 from faults import FAULTS, IN_SYNC_PATIENCE
 from findings import Findings
@@ -51,7 +51,7 @@ class Run:
         self.programs = Programs(options.bin.resolve())
         self.findings = Findings()
         self.cluster = Cluster(self.programs, work, network, options.nodes, self.findings, closed=not options.plain,
-                               amqp=not options.no_amqp)
+                               amqp=not options.no_amqp, kafka=not options.no_kafka)
         self.clients = []  # beside the native ones
         self.scene = Scene(self.cluster, TOPIC)
         self.begun = self.healed = self.finished = None  # on the monotonic clock
@@ -69,6 +69,8 @@ class Run:
             load.await_begun()
             if self.cluster.amqp:
                 self.clients += start_amqp(self.cluster)
+            if self.cluster.kafka:
+                self.clients.append(start_kafka(self.cluster))
             if not self.options.no_http:
                 self.clients.append(start_http(self.cluster))
             for client in self.clients:

@@ -44,6 +44,7 @@ def parser_of(about):
     parser.add_argument("--plain", action="store_true", help="without TLS and users: net.allow-insecure")
     parser.add_argument("--no-amqp", action="store_true", help="without the clients that speak AMQP")
     parser.add_argument("--no-http", action="store_true", help="without the clients that speak HTTP")
+    parser.add_argument("--no-kafka", action="store_true", help="without the clients that speak Kafka's protocol")
     parser.add_argument("--keep", action="store_true", help="keep data, logs and history whatever comes")
     return parser
 
@@ -55,7 +56,7 @@ def command(options, parser, *chosen):
         if getattr(options, name) != parser.get_default(name):
             words += [f"--{name}", getattr(options, name)]
     words += ["--loopback"] * options.loopback + ["--plain"] * options.plain + ["--no-amqp"] * options.no_amqp
-    words += ["--no-http"] * options.no_http
+    words += ["--no-http"] * options.no_http + ["--no-kafka"] * options.no_kafka
     return shlex.join(map(str, words))
 
 
