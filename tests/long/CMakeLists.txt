@@ -35,6 +35,11 @@ waybill_long_run(simulation HOURS 12 PROGRAMS waybill-simulate
   COMMAND waybill-simulate --seed ${seed} --histories 1000000)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
+waybill_long_run(kafka_chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
+  COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 5 --rate 100 --no-amqp
+          --no-http)
+waybill_long_run(kafka_suite HOURS 2 PROGRAMS waybilld waybill
+  COMMAND ${tests}/kafka/librdkafka_suite.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(orders HOURS 2 PROGRAMS waybilld waybill order_service payment
   COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
           --kills 50 --seed ${seed})
@@ -62,6 +67,7 @@ waybill_long_run(backup_s3 HOURS 1 PROGRAMS waybilld waybill
 waybill_long_run(backup_fuzz HOURS 1 COMMAND ${tests}/backup/fuzz/run 1800)
 waybill_long_run(threads HOURS 2 PROGRAMS waybill COMMAND ${tests}/long/threads ${apps})
 waybill_long_run(fuzz HOURS 2 COMMAND ${tests}/amqp/fuzz/run 3600)
+waybill_long_run(kafka_fuzz HOURS 2 COMMAND ${tests}/kafka/fuzz/run 3600)
 waybill_long_run(filter_fuzz HOURS 1 COMMAND ${tests}/filter/fuzz/run 900)
 waybill_long_run(restore_speed HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/restore_speed.py --bin ${apps})
