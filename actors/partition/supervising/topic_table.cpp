@@ -79,6 +79,9 @@ caf::result<topic_ptr> topic_table::resolve(const std::string& name) {
   auto* const t = find(name);
   if (!t)
     return to_error(unknown(name));
+  if (t->partitions.empty()) // a session would take that for the topic's size
+    return to_error(
+        {ec::partition_offline, "the topic \"" + name + "\" is being opened; try again"});
   return view_of(*t);
 }
 
