@@ -12,6 +12,14 @@ namespace {
 /// Clients with `acks=1` may name a timeout that no sync can meet, since Kafka ignores it then.
 constexpr milliseconds produce_timeout_min{1'000}, produce_timeout_max{300'000};
 
+constexpr milliseconds gaps_expected_for{10'000};
+
+bool is_retried(error code) {
+  return code == error::unknown_topic_or_partition || code == error::not_leader_or_follower ||
+         code == error::request_timed_out || code == error::not_enough_replicas ||
+         code == error::storage_error;
+}
+
 } // namespace
 
 void produce_handler::handle(const std::shared_ptr<pending_produce>& produce) {
@@ -111,6 +119,13 @@ void produce_handler::confirm(const queued_batch& batch, const publish_outcome& 
 }
 
 void produce_handler::settle(const queued_batch& batch, status outcome) {
+  // A refusal leaves a gap before the batches that are on their way. If librdkafka hears of that,
+  // it sends all unanswered batches again under a new epoch, and the stored ones are doubled.
+  if (is_retried(outcome.code))
+    gaps_expected_until_ = client_.on().now() + gaps_expected_for;
+  else if (outcome.code == error::out_of_order_sequence_number &&
+           client_.on().now() < gaps_expected_until_)
+    outcome.code = error::not_enough_replicas;
   // Most clients show only the code. Finding another leader is routine.
   if (!outcome.is_ok() && outcome.code != error::not_leader_or_follower)
     client_.node().log_refusal(client_.address(), outcome.message);

@@ -48,6 +48,7 @@ private:
 
   frontend::client_context& client_;
   topic_map topics_;
+  milliseconds gaps_expected_until_{}; ///< after a refusal that the client will retry
   /// A batch that waits for its quota keeps its request, and that its timer.
   const std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);
 };
