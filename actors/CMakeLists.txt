@@ -63,7 +63,7 @@ add_library(waybill_shipping STATIC
   rules/backup/backup_notes.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp
   rules/backup/log_serving.cpp rules/backup/replica_builder.cpp rules/backup/restoration.cpp
   rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
-target_link_libraries(waybill_shipping PUBLIC waybill_rules waybill_storage)
+target_link_libraries(waybill_shipping PUBLIC waybill_kafka_rules waybill_rules waybill_storage)
 
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.
 add_library(waybill_figures STATIC
@@ -120,7 +120,8 @@ target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures wayb
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC
-  access/access_log.cpp access/login_desk.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp)
+  access/access_log.cpp access/login_desk.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp
+  access/scram.cpp)
 target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)
 
 waybill_units(waybill_rules

@@ -19,7 +19,7 @@ public:
   };
 
   /// Replaces what a leader has reported before.
-  void update(const std::string& topic, std::uint64_t& reported, std::uint64_t bytes) {
+  void update(std::uint64_t& reported, const std::string& topic, std::uint64_t bytes) {
     if (bytes == reported)
       return;
     const std::lock_guard lock{guard_};

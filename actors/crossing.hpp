@@ -90,7 +90,7 @@
   X(browse_wish, 11, 9)                                                                            \
   X(outcome_range, 2)                                                                              \
   X(filter_error, 2)                                                                               \
-  X(browsed_messages, 11, 9)                                                                       \
+  X(browsed_messages, 12, 9)                                                                       \
   /* backups */                                                                                    \
   X(log_point, 3)                                                                                  \
   X(log_slice, 5)                                                                                  \

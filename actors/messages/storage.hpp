@@ -129,6 +129,7 @@ struct browsed_messages {
   bool may_be_unread = false;
   std::vector<outcome_range> transactions{}; ///< prepared messages of `found`: see `add_outcomes`
   std::vector<filter_error> filter_errors{};
+  std::vector<log_position> entries{}; ///< one for each of `found`
 };
 using browsed_ptr = std::shared_ptr<const browsed_messages>;
 

@@ -35,6 +35,7 @@ void add_outcomes(browsed_messages& found, const transaction_table& table,
   for (auto& each : found.found)
     std::erase_if(each.messages, [&hidden](const auto& m) { return hidden.contains(m.offset); });
   std::erase_if(found.found, [](const chunk& each) { return each.messages.empty(); });
+  found.entries.clear(); // they do not match the chunks now, and such a client reads none
 }
 
 } // namespace waybill

@@ -45,6 +45,8 @@ public:
     std::ranges::sort(found_, {}, [](const chunk& each) { return each.messages.front().offset; });
     browsed_messages all;
     all.found = std::move(found_);
+    std::ranges::sort(entries_, {}, &log_position::index);
+    all.entries = std::move(entries_);
     all.gone = to_set(std::move(gone_));
     for (const auto& each : to_set(std::move(prepared_)))
       all.transactions.push_back({each, message_outcome::unknown});
@@ -127,6 +129,7 @@ private:
       for (const auto& each : one.messages)
         prepared_.push_back(just(each.offset));
     found_.push_back(std::move(one));
+    entries_.push_back(position_of(e));
     return {};
   }
 
@@ -135,6 +138,7 @@ private:
   const browse_wish& wish_;
   message_filter filter_;
   chunks found_;
+  std::vector<log_position> entries_;
   std::vector<offset_range> gone_, prepared_;
   std::vector<filter_error> errors_;
   std::optional<std::vector<dropped_range>> dropped_; ///< valid as long as the store is pinned

@@ -3,6 +3,7 @@
 
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
+#include "actors/rules/filter/header_reader.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/request_names.hpp"
@@ -69,6 +70,7 @@ result<kafka::encoded_batch> encode_visible(const entry& e, const fetch_result& 
     visible = without(visible, *expired);
   }
   options.visible = visible;
+  options.decode_headers = filtering::header_reader::decode_amqp;
   auto encoded = kafka::encode_records(batch, options);
   for (const auto& each : visible)
     if (encoded && each.first < encoded->next)

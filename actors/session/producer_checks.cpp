@@ -26,6 +26,7 @@ result<void> convert_records(publish_request& request, shared_bytes& batch,
   request.number = {converted->first_sequence};
   request.previous = {
       static_cast<std::uint64_t>(std::max<std::int64_t>(converted->highest_timestamp, 0))};
+  request.hash = converted->content;
   request.messages = converted->records;
   return {};
 }

@@ -298,6 +298,8 @@ struct producer_session_state {
   [[nodiscard]] shared_bytes body_of(const publish_request& r, shared_bytes batch,
                                      std::optional<hash128> sent) const {
     publish_body body{r.producer, r.opened, r.number, r.previous, batch.view(), sent};
+    if (is_kafka())
+      body.sent = r.hash;
     if (r.is_prepared)
       body.user = args.producer.transaction_owner;
     return encode_publish_body(body, std::move(batch));

@@ -12,7 +12,7 @@ from confluent_kafka import TopicPartition  # type: ignore[import]
 
 from support.checks import TIMEOUT, must
 from support.kafka_brokers import KafkaNode, audit_passes, consumer, create_topic, kafka_node, produce, take
-from support.programs import parse_bin, read_directory
+from support.programs import in_one_line, parse_bin, read_directory
 
 
 def traces_a_record(node: KafkaNode) -> None:
@@ -22,7 +22,7 @@ def traces_a_record(node: KafkaNode) -> None:
         reader.subscribe(["orders"])
         take(reader, 3)
         reader.commit(asynchronous=False)
-    trace = node.waybill.call("trace", "orders/0/1")
+    trace = in_one_line(node.waybill.call("trace", "orders/0/1"))
     for words in ("waybill-kafka.", "producer epoch 0, sequence 1", "till-7", "committed offset 3"):
         must(f"the trace says {words}", words in trace, trace)
     node.waybill.call("publish", "orders", "--delay", "1h", lines=["later"])

@@ -18,7 +18,10 @@ constexpr milliseconds kafka_timeout{60};
 
 entry_source disk_of(scene& s, hosted_leader& at) {
   return [&s, &at](message_offset from, std::uint64_t bytes, const host_answer<entry_list>& then) {
-    const auto& disk = *s.node(at.rules().terms().self.node).disk;
+    const auto is_own = [&at](const host& each) {
+      return node_name(each.number) == at.rules().terms().node;
+    };
+    const auto& disk = *std::ranges::find_if(s.hosts, is_own)->disk;
     const auto first = disk.first_message(s.partition, from);
     const auto e = first ? disk.entry_with(s.partition, first->value_or(from)) : first.error();
     if (!e)

@@ -6,13 +6,13 @@
 
 namespace waybill {
 
-fetch_host::~fetch_host() { scope_.node->backlogs->update(scope_.topic, backlog_bytes_, 0); }
+fetch_host::~fetch_host() { scope_.node->backlogs->update(backlog_bytes_, scope_.topic, 0); }
 
 void fetch_host::endangered(message_offset /*below*/) {
   const auto& settings = served_.retention().settings();
   auto& state = served_.lead().state();
   const bool only_keeps = !settings.is_off() && settings == retention_settings{settings.keep};
-  scope_.node->backlogs->update(scope_.topic, backlog_bytes_,
+  scope_.node->backlogs->update(backlog_bytes_, scope_.topic,
                                 only_keeps ? state.keeper().bytes_from(first_unread(state.groups()))
                                            : 0);
 }

@@ -103,7 +103,13 @@ void figures_teller::turned() {
     return leader_.wake_at(next_);
   groups_told_ = groups;
   next_ = now + tell_figures_every;
-  place_->put(figures());
+  auto made = figures();
+  // The members of Kafka's groups come and go without an event at the leader.
+  if (std::ranges::any_of(made.view->groups, [](const group_view& each) {
+        return each.policy.kind == group_kind::offsets;
+      }))
+    leader_.wake_at(now + 3 * tell_figures_every);
+  place_->put(std::move(made));
 }
 
 partition_figures figures_teller::figures() const {

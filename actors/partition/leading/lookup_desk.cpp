@@ -1,6 +1,7 @@
 // What a leader answers from its state, and what it adds to its readers' answers.
 #include "actors/partition/leading/lookup_desk.hpp"
 
+#include "actors/figures/connection_registry.hpp"
 #include "actors/figures/log_extent.hpp"
 #include "actors/node/backup_service.hpp"
 #include "actors/node/browse_outcomes.hpp"
@@ -73,9 +74,12 @@ partition_view view_without_store(const leader_scope& scope, leader& lead) {
   if (!table.undecided().empty())
     view.transactions.oldest = table.undecided().begin()->second.prepared;
   view.groups = lead.leases().views();
-  for (auto& each : view.groups)
+  for (auto& each : view.groups) {
+    if (each.policy.kind == group_kind::offsets)
+      each.consumers = scope.node->figures->clients->member_count(scope.topic, each.group);
     if (const auto due = state.groups().first_due(each.group, now))
       each.oldest = now - state.keeper().age_at(now, *due);
+  }
   return view;
 }
 

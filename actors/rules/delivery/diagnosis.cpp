@@ -261,14 +261,22 @@ std::optional<finding> by_offsets(const group_facts& f) {
   if (g.policy.kind != group_kind::offsets)
     return std::nullopt;
   const auto left = g.ready + g.delayed + g.undecided;
+  if (g.consumers == 0 && g.ready > 0 && !f.fetch_stops_at)
+    return finding{cause::no_consumer,
+                   waits(g.ready) + oldest(f) + "; no Kafka consumer is a member of the group.",
+                   describe_group(f),
+                   g.ready,
+                   f.first,
+                   g.oldest};
   if (f.fetch_stops_at)
-    return finding{cause::waits_for_time,
-                   "Kafka's consumers get nothing from " +
-                       message_id(f.topic, f.partition, *f.fetch_stops_at) +
-                       " on until that message is due, or its transaction is decided. A topic "
-                       "can be set to ignore delays.",
-                   command("trace", message_id(f.topic, f.partition, *f.fetch_stops_at)), left,
-                   f.fetch_stops_at};
+    return finding{
+        cause::waits_for_time,
+        "Kafka's consumers get nothing from " +
+            message_id(f.topic, f.partition, *f.fetch_stops_at) +
+            " on until that message is due, or its transaction is decided. `waybill topic "
+            "set --fetch-ignores-times` lets them pass delayed messages.",
+        command("trace", message_id(f.topic, f.partition, *f.fetch_stops_at)), left,
+        f.fetch_stops_at};
   if (g.ready == 0 || (g.oldest != wall_time{} && f.now - g.oldest < fresh))
     return nothing(f);
   return finding{cause::slow,

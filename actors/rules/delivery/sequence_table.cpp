@@ -53,7 +53,8 @@ void sequence_table::apply(const sequence_claim& claim, const entry& e) {
     known.batches.clear();
   if (known.batches.size() >= batches_remembered)
     known.batches.erase(known.batches.begin());
-  known.batches.push_back({claim.first, {}, position_of(e), e.first_offset, claim.records});
+  known.batches.push_back(
+      {claim.first, claim.content, position_of(e), e.first_offset, claim.records});
   known.last_used = e.stamped;
   by_last_entry_.emplace(e.index, claim.producer);
   while (by_last_entry_.size() > limits_.producers_max)
@@ -71,7 +72,7 @@ batch_verdict sequence_table::judge(const sequence_claim& claim) const {
   std::optional<sequence_claim> last;
   if (const auto known = committed_.find(claim.producer); known != committed_.end())
     for (const auto& each : known->second.batches) {
-      last = {claim.producer, known->second.opened, each.number, each.message_count};
+      last = {claim.producer, known->second.opened, each.number, each.message_count, each.hash};
       if (last == claim)
         return already_committed{each};
     }
@@ -87,6 +88,10 @@ batch_verdict sequence_table::judge(const sequence_claim& claim) const {
     return failure{ec::fenced, "producer " + std::to_string(claim.producer) +
                                    " has sent batches with a later epoch than " +
                                    std::to_string(claim.epoch.value) + ": create a new producer"};
+  // After a failure, kafkajs may give the same sequence to other records. These are no retry.
+  if (last && claim.epoch == last->epoch && claim.first == last->first &&
+      claim.records == last->records)
+    return take_it{};
   const auto expected = last && claim.epoch == last->epoch
                             ? (last->first.value + last->records) % sequence_modulus
                             : 0;

@@ -15,6 +15,7 @@ struct sequence_claim {
   producer_epoch epoch{};
   batch_number first{}; ///< the sequence of the batch's first record
   std::uint32_t records = 0;
+  hash128 content{}; ///< of keys, values and headers, which a retry does not change
   friend bool operator==(const sequence_claim&, const sequence_claim&) = default;
 };
 

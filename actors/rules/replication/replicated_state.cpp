@@ -166,7 +166,8 @@ void replicated_state::apply_messages(const entry& e, const own_entry& known,
   if (const auto key = request_key_in(body.producer))
     requests_.apply({*key, body.number.value, e.stamped, position_of(e), e.first_offset});
   else if (const auto id = kafka_producer_in(body.producer))
-    sequences_.apply({*id, body.opened, body.number, e.message_count}, e);
+    sequences_.apply(
+        {*id, body.opened, body.number, e.message_count, body.sent.value_or(hash128{})}, e);
   else if (body.producer != request_producer && body.producer != kafka_producer)
     senders_.apply({body.producer, body.opened, body.number, body.previous,
                     known.batch_hash ? *known.batch_hash : hash_as_sent(body)},

@@ -16,7 +16,7 @@ batch_claim claim_of(const publish_request& request) {
 }
 
 sequence_claim sequence_of(std::uint64_t id, const publish_request& request) {
-  return {id, request.opened, request.number, request.messages};
+  return {id, request.opened, request.number, request.messages, request.hash};
 }
 
 } // namespace

@@ -53,6 +53,17 @@ TEST_CASE("a sequence counts from the moment its batch is appended") {
   CHECK(s.takes({7, {}, {2}, 2}));
 }
 
+TEST_CASE("other records under a known sequence are never confirmed as a retry") {
+  sequence_scene s;
+  s.commit({7, {}, {0}, 1, {1, 1}});
+  s.commit({7, {}, {0}, 1, {2, 2}});
+  s.restart();
+  CHECK(std::get<already_committed>(s.table.judge({7, {}, {0}, 1, {2, 2}})).as.first_offset.value ==
+        1);
+  s.commit({7, {}, {1}, 1, {3, 3}});
+  CHECK(s.refusal({7, {}, {0}, 1, {4, 4}}) == ec::out_of_order);
+}
+
 TEST_CASE("a higher producer epoch begins at sequence 0, and fences the lower one") {
   sequence_scene s;
   s.commit({7, {0}, {0}, 2});
