@@ -1,11 +1,13 @@
 #!/usr/bin/python3
 """What a cluster tells Kafka clients about itself, while nodes die and ZooKeeper is away or loses its data."""
 import shutil
+import time
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from raw_client import RawClient, batch
 
-from support.checks import must, say, until
+from support.checks import TIMEOUT, must, say, until
 from support.kafka_brokers import KafkaCluster, audit_passes, create_topic, kafka_cluster
 from support.local_cluster import ZOOKEEPER
 from support.programs import parse_bin
@@ -46,6 +48,28 @@ def crash(cluster: KafkaCluster, *processes: str) -> None:
         cluster.try_call("cluster", "stop", name, "--dir", cluster.directory)  # fails if it reports the kill
 
 
+def race_for_a_new_topic(cluster: KafkaCluster, topic: str) -> None:
+    """All nodes are asked to create it, while a connection to each produces to it without a pause."""
+    stored: list[int] = []
+
+    def produce(address: str) -> None:
+        deadline = time.monotonic() + TIMEOUT
+        with RawClient(address) as client:
+            while not stored and time.monotonic() < deadline:
+                code, offset = client.produce(topic, batch(b"first"))
+                must("a refusal is retriable", code in (0, 3, 6), code)
+                if code == 0:
+                    stored.append(offset)
+
+    with ThreadPoolExecutor(6) as pool:
+        producers = pool.map(produce, cluster.addresses.values())
+        for answer in pool.map(lambda address: metadata(address, topic), cluster.addresses.values()):
+            code, *_, partitions = answer.topics[0]
+            must("the topic has its partition, or is not ready", (code, len(partitions)) in ((0, 1), (5, 0)), answer)
+        list(producers)
+    must("the leader's connection gets through", stored == [0], stored)
+
+
 def main() -> None:
     with kafka_cluster(parse_bin(__doc__)) as cluster:
         first = cluster.addresses["1"]
@@ -57,6 +81,10 @@ def main() -> None:
                 sorted(each[3]) == sorted(each[4]) == [1, 2, 3] for each in metadata(address, "orders").topics[0][-1]))
         producers: list[int] = []
         produce_everywhere(cluster, producers)
+
+        say("clients race for new topics")
+        for number in range(6):
+            race_for_a_new_topic(cluster, f"raced-{number}")
 
         say("ZooKeeper is away")
         crash(cluster, ZOOKEEPER)

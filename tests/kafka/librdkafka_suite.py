@@ -147,7 +147,8 @@ def main() -> None:
             configure(cluster, scenario)
             processes = cluster.processes()
             chosen = [run for run in reversed(runs) if run.scenario == scenario]  # the later ones take longest
-            for found in pool.map(lambda run: execute(run, source, cluster, logs), [run for run in chosen if run.case not in ALONE]):
+            together = [run for run in chosen if run.case not in ALONE]
+            for found in pool.map(lambda run: execute(run, source, cluster, logs), together):
                 results |= found
             for run in chosen:
                 if run.case in ALONE:

@@ -109,6 +109,18 @@ def sequences_and_ids_hold_across_a_crash(node: KafkaNode) -> None:
              found == [(0, 0), (45, -1), (0, 1), (0, 2), (47, -1)], found)
 
 
+def a_gap_behind_a_retriable_refusal_is_retriable(node: KafkaNode) -> None:
+    """After error 45, librdkafka would send stored batches again under a new epoch."""
+    with RawClient(node.address) as client, RawClient(node.address) as other:
+        producer = client.producer_id()
+        first, second = (batch(b"a", producer, 0, sequence) for sequence in (0, 1))
+        must("the first batch comes before its topic", client.produce("late", first) == (3, -1))
+        client.metadata("late")
+        must("the second cannot overtake it", client.produce("late", second) == (19, -1))
+        must("a connection without a refusal is told of the gap", other.produce("late", second) == (45, -1))
+        must("the retries are stored in order", [client.produce("late", each) for each in (first, second)] == [(0, 0), (0, 1)])
+
+
 def a_bad_request_closes_its_own_connection_with_one_line(node: KafkaNode) -> None:
     cases = [(frame(999, 0, b"", name="two\nlines"), 'API 999 version 0 of Kafka client "two?lines" is not supported'),
              (frame(1, 3, b""), "Fetch version 3"),
@@ -176,7 +188,7 @@ def main() -> None:
                     "--memory.bytes-max=512MiB", "--kafka.fetch-wait-max=10m") as node:
         run_cases(node, classic_versions_have_the_fields_that_a_client_expects,
                   pipelined_requests_take_effect_and_are_answered_in_order, batches_without_acks_outlive_their_connection,
-                  a_bad_batch_fails_alone, sequences_and_ids_hold_across_a_crash,
+                  a_bad_batch_fails_alone, sequences_and_ids_hold_across_a_crash, a_gap_behind_a_retriable_refusal_is_retriable,
                   a_bad_request_closes_its_own_connection_with_one_line, a_login_that_has_begun_must_succeed,
                   large_requests_wait_for_memory_and_give_it_back, a_connection_that_is_opened_ahead_of_its_use_stays)
 
