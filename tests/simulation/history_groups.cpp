@@ -56,6 +56,9 @@ void history::tick_groups() {
     each.tick();
   if (s.how.kafka)
     kafka_reader_.tick();
+  // A Kafka group waits behind an undecided message, and what it holds may fill a small disk.
+  if (s.how.kafka && s.has_small_disks())
+    decider_.decide_last();
   decider_.tick();
   auto* l = who_leads();
   if (!l)

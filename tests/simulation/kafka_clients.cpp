@@ -4,6 +4,7 @@
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "clients.hpp"
 #include "node.hpp"
+#include "order_oracle.hpp"
 #include "planted_mistakes.hpp"
 #include "storage/model/request_names.hpp"
 
@@ -90,7 +91,7 @@ void kafka_sender::send(batch& b) {
   std::vector<message_view> messages;
   messages.reserve(b.messages.size());
   for (const auto& each : b.messages)
-    messages.push_back({key, {}, each});
+    add_priority(scene_, messages.emplace_back(message_view{key, {}, each}));
   const auto name = kafka_producer_of(b.claim.producer);
   publish_request request{0, name, b.claim.epoch, b.claim.first, {}, {}, b.claim.records};
   request.body = encode_publish_body(
