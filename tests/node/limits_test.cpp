@@ -1,6 +1,7 @@
 // The page of limits, walked: every limit is driven to its end on a node that has it small, and
 // does there what the page says; what was confirmed is still delivered, and others notice nothing.
 // One of them alone: limits_test "every limit ends*" -c net.sessions-max
+#include "tests/node/limits_kafka.hpp"
 #include "tests/node/limits_support.hpp"
 
 #include <cstdio>
@@ -23,6 +24,7 @@ limit_drivers all_drivers() {
   add_link_drivers(all);
   add_user_drivers(all);
   add_amqp_drivers(all);
+  add_kafka_drivers(all);
   return all;
 }
 
