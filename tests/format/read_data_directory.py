@@ -185,10 +185,13 @@ def read_state(path):
                 group, offset = name.rest()[:-9].decode(), struct.unpack(">Q", key[-8:])[0]
                 Capnp(r.data)
                 state[kind].setdefault((partition, copy), []).append((group, offset))
+            elif key.startswith((b"rknown-amqp/", b"rkafka/")):  # without a version
+                state[kind][key[1:].decode()] = (0, f"{len(r.data)} bytes")
             elif kind == "r":
                 version, _, text = r.data.partition(b"\n")
-                # The records of AMQP are no JSON, and say nothing of partitions.
-                record = f"{len(text)} bytes" if key.startswith(b"rcoordinator/amqp/") else json.loads(text)
+                # The records of AMQP and Kafka are no JSON, and say nothing of partitions.
+                is_other = key.startswith((b"rcoordinator/amqp/", b"rcoordinator/kafka/"))
+                record = f"{len(text)} bytes" if is_other else json.loads(text)
                 state[kind][key[1:].decode()] = (int(version), record)
             else:
                 raise ValueError(f"a key of unknown kind {kind!r}")
