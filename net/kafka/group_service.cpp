@@ -213,7 +213,7 @@ frontend::task<> group_handler::describe_groups() {
       described.code = code;
     described.state.id = each.id;
   }
-  write_describe_groups(out_, all);
+  write_describe_groups(out_, parsed_, all);
 }
 
 /// Clients ask every broker, so each lists only the groups that it coordinates.

@@ -120,6 +120,8 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
 }
 
 frontend::task<error> group_host::remove(group_ptr group, topic_names topics) {
+  if (node_.coordinator_up && !group->is_storing) // a session may have expired since the last scan
+    group->rules->tick(home_.now());
   if (!group->rules->state().members.empty())
     co_return error::non_empty_group;
   group->is_removing = true;

@@ -25,7 +25,7 @@ def traces_a_record(node: KafkaNode) -> None:
     trace = in_one_line(node.waybill.call("trace", "orders/0/1"))
     for words in ("waybill-kafka.", "producer epoch 0, sequence 1", "till-7", "committed offset 3"):
         must(f"the trace says {words}", words in trace, trace)
-    node.waybill.call("publish", "orders", "--delay", "1h", lines=["later"])
+    node.waybill.call("publish", "orders", "--deliver-at", "1h", lines=["later"])
     produce(node.address, "orders", ["behind it"])
     _, why = node.waybill.try_call("group", "why", "orders", "billing")
     must("`group why` names the message that holds the group up", "orders/0/3" in why, why)

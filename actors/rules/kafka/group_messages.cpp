@@ -192,7 +192,7 @@ group_request read_group_request(api key, reader& in) {
   default:
     read_group_ids(in, request);
     if (key == api::describe_groups && in.version() >= 3)
-      in.boolean(); // with authorized operations
+      request.wants_operations = in.boolean();
   }
   in.end_struct();
   return request;
@@ -310,7 +310,9 @@ void write_offset_delete(writer& out, const requested_group& group) {
   write_positions(out, api::offset_delete, group);
 }
 
-void write_describe_groups(writer& out, const std::vector<described_group>& groups) {
+void write_describe_groups(writer& out, const group_request& request,
+                           const std::vector<described_group>& groups) {
+  constexpr std::int32_t may_describe = 1 << 8; // the others depend on the topic
   throttle_since(out, 1);
   out.count(groups.size());
   for (const auto& [state, exists, code] : groups) {
@@ -333,7 +335,7 @@ void write_describe_groups(writer& out, const std::vector<described_group>& grou
       out.end_struct();
     }
     if (out.version() >= 3)
-      out.int32(INT32_MIN); // authorized operations: not told
+      out.int32(request.wants_operations && code == error::none ? may_describe : INT32_MIN);
     out.end_struct();
   }
   out.end_struct();

@@ -42,6 +42,7 @@ struct group_request {
   std::set<std::string> states{}; ///< ListGroups' filter, in lower case
   std::int8_t key_type = 0;       ///< FindCoordinator: 0 for groups, 1 for transactions
   bool requires_stable = false;   ///< OffsetFetch: the client retries `unstable_offset_commit`
+  bool wants_operations = false;  ///< DescribeGroups: those that the client is allowed
 
   [[nodiscard]] bool lists(group_phase phase) const;
 };
@@ -67,7 +68,8 @@ void write_leave_group(writer& out, error code, const std::vector<leaving_member
 void write_offset_commit(writer& out, const requested_group& group);
 void write_offset_fetch(writer& out, const std::vector<requested_group>& groups);
 void write_offset_delete(writer& out, const requested_group& group);
-void write_describe_groups(writer& out, const std::vector<described_group>& groups);
+void write_describe_groups(writer& out, const group_request& request,
+                           const std::vector<described_group>& groups);
 void write_list_groups(writer& out, error code, const std::vector<group_state>& groups);
 void write_delete_groups(writer& out, const std::vector<requested_group>& groups);
 

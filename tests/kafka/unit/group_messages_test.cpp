@@ -70,6 +70,15 @@ TEST_CASE("The newest group requests are read to their last byte") {
   CHECK((list.lists(group_phase::stable) && !list.lists(group_phase::empty)));
 }
 
+TEST_CASE("DescribeGroups names the allowed operations only on request") {
+  writer asked{{3}}, unasked{{3}};
+  const std::vector<described_group> one(1);
+  write_describe_groups(asked, whole_group_request(api::describe_groups, 5, "\2\2g\1\0"sv), one);
+  write_describe_groups(unasked, {}, one);
+  CHECK(asked.take().ends_with("\0\0\1\0"sv));
+  CHECK(unasked.take().ends_with("\200\0\0\0"sv));
+}
+
 TEST_CASE("The newest group responses have their fields in order") {
   writer found{{4, true}}, joined{{9, true}}, fetched{{8, true}};
   write_find_coordinator(found, {{"g", {}, {.id = 1, .host = "h", .port = 7}}});
