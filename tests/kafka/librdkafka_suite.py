@@ -18,8 +18,10 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
+from confluent_kafka.admin import AdminClient  # type: ignore[import]
+
 sys.dont_write_bytecode = True
-from support.checks import must, say  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 from support.fetching import Pin, cached_npm, step  # noqa: E402
 from support.kafka_brokers import KafkaCluster, audit_passes, kafka_cluster  # noqa: E402
 
@@ -72,6 +74,9 @@ def list_runs(source: Path) -> list[Run]:
 
 
 def configure(cluster: KafkaCluster, scenario: str) -> None:
+    for address in cluster.addresses.values():  # librdkafka fails its requests to a broker that another does not list
+        until(f"{address} lists all nodes",
+              lambda: len(AdminClient({"bootstrap.servers": address}).list_topics(timeout=60).brokers) == len(cluster.addresses))
     settings = {"bootstrap.servers": cluster.address}
     if scenario == "login":
         token = cluster.call("user", "add", "suite", "--manage", "*", "--publish", "*", "--consume", "*/*", "--token").strip()
