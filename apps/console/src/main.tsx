@@ -15,7 +15,6 @@ import { DeadLetters, Groups } from "./screens/groups";
 import { Messages } from "./screens/messages";
 import { Node, Nodes } from "./screens/nodes";
 import { Overview } from "./screens/overview";
-import { Search } from "./screens/search";
 import { Topic } from "./screens/topic";
 import { Topics } from "./screens/topics";
 
@@ -63,7 +62,7 @@ const screens: Record<ScreenName, FunctionComponent<Names>> = {
   users: deferred("Users"),
   user: deferred("UserDetails"),
   books: deferred("Books"),
-  search: Search,
+  search: deferred("Search"),
 };
 
 function Frame() {

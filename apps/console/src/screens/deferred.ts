@@ -5,5 +5,6 @@ export { Books } from "./books";
 export { Letters } from "./letters";
 export { Message } from "./message";
 export { Publish } from "./publish";
+export { Search } from "./search";
 export { Transactions } from "./transactions";
 export { UserDetails, Users } from "./users";
