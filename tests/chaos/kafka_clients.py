@@ -44,7 +44,8 @@ class Clients:
 
     def note(self, what: str, message: Any) -> None:
         number = message.value().decode()
-        self.record.note("stored", f"{message.partition()} {message.offset()} {number}")
+        if message.offset() is not None:  # librdkafka confirms a timed-out batch without one when the next succeeds
+            self.record.note("stored", f"{message.partition()} {message.offset()} {number}")
         self.record.note(what, number)
 
     def on_delivery(self, error: Any, message: Any) -> None:
