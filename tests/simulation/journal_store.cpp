@@ -357,6 +357,12 @@ result<std::optional<entry>> journal_store::entry_with(partition_id partition,
   return real;
 }
 
+/// Only the journal knows what it has dropped.
+result<std::optional<message_offset>> journal_store::first_message(partition_id partition,
+                                                                   message_offset offset) const {
+  return real_->first_message(partition, offset);
+}
+
 result<std::optional<entry>> journal_store::entry_at(partition_id partition,
                                                      log_index index) const {
   auto real = real_->entry_at(partition, index);

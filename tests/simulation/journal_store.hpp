@@ -51,6 +51,8 @@ public:
   [[nodiscard]] result<recovered_partition> current(partition_id partition) const override;
   [[nodiscard]] result<std::optional<checkpoint>>
   newest_checkpoint(partition_id partition) const override;
+  [[nodiscard]] result<std::optional<message_offset>>
+  first_message(partition_id partition, message_offset offset) const override;
   [[nodiscard]] result<dropped_books> dropped(partition_id partition) const override;
   [[nodiscard]] result<std::vector<dead_letter>> dead_letters(partition_id partition,
                                                               const std::string& group,
