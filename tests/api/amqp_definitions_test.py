@@ -31,6 +31,11 @@ def length_of(channel: Any, queue: str = QUEUE) -> int:
     return int(channel.queue_declare(queue, passive=True).method.message_count)
 
 
+def dead_letters_of(s: Served, queue: str) -> int:
+    """From the leader: /v1/dead-letters may show an earlier state."""
+    return len(s.waybill.objects("dlq", "list", queue, "--vhost", "shop", "--group", "queue"))
+
+
 def fill(channel: Any, *queues: str) -> None:
     for queue in queues:
         channel.queue_declare(queue)
@@ -99,8 +104,7 @@ def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
     for body in "abc":
         channel.basic_publish("", QUEUE, body)
     same("the limit holds", length_of(channel), 2)
-    until("what has overflowed is removed",
-          lambda: not s.waybill.objects("dlq", "list", QUEUE, "--vhost", "shop", "--group", "queue"))
+    until("what has overflowed is removed", lambda: dead_letters_of(s, QUEUE) == 0)
     s.api.call("DELETE", "/v1/amqp/policies/short", SHOP)
     s.api.refused(404, "not_found", "DELETE", "/v1/amqp/policies/short", SHOP)
     for pattern, text in ("(", "not a valid regular expression"), (r"(a)\1", "back-references"), ("a" * 1025, "1,024 bytes"):
@@ -190,7 +194,9 @@ def a_policy_drops_messages_only_after_a_confirmation(s: Served, channel: Any) -
     s.api.call("DELETE", "/v1/amqp/policies/second", SHOP | {"confirm": "second"})
     amqp(s, "policy", "delete", "first", "--yes")
     until("the lower limit holds", lambda: [length_of(channel, each) for each in ("in.a", "in.b")] == [1, 1])
-    until("what has overflowed is removed", lambda: not [each for each in s.api.items("/v1/dead-letters") if each["dead"]])
+    until("what has overflowed is removed", lambda: dead_letters_of(s, "in.a") == 0)
+    until("but not what is owed to the earlier exchange", lambda: "amqp-letters-waiting" in s.waybill.try_call("alarms")[1])
+    same("those letters stay", dead_letters_of(s, "in.b"), 4)
 
 
 def a_queue_takes_over_a_topic_only_without_limits(s: Served, channel: Any) -> None:
