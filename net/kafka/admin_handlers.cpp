@@ -147,11 +147,6 @@ create_topic_call plan_topic(const exchange& call, resource& topic) {
            .kafka = {.partitioner = key_partitioner::murmur2, .configs = std::move(configs)}}};
 }
 
-/// The refusal says so if the node has replicas of topics that the coordinator has lost.
-bool may_await_adoption(const resource& unknown) {
-  return unknown.outcome.message.find("waybill cluster adopt") != std::string::npos;
-}
-
 frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
   auto& client = call.client;
   call_batch calls{client};
@@ -160,9 +155,13 @@ frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
     if (each.outcome.code != error::unknown_topic_or_partition ||
         !client.may(need{need::kind::manage, each.name}))
       continue;
-    const bool may_be_lost = may_await_adoption(each); // an empty topic would take its name
+    // An empty topic would take the name of a lost one.
+    const bool may_be_lost = call.gateway.brokers.awaits_adoption();
     if (may_be_lost)
-      client.node().log_refusal(client.address(), each.outcome.message);
+      client.node().log_refusal(client.address(),
+                                "topic \"" + each.name +
+                                    "\" is not created yet: a node is starting, or has replicas "
+                                    "that await `waybill cluster adopt`");
     // Waiting for the coordinator would hold up the connection's other requests.
     if (may_be_lost || !client.node().context->coordinator_up ||
         ++created > auto_created_topics_max) {
@@ -219,6 +218,14 @@ topic_update plan_alteration(const topic_view& now, alteration how, const kafka_
   topic_update update;
   if (!topic.outcome.is_ok())
     return update;
+  // To change one setting, tools send all that were described. That is no request to drop unread
+  // records.
+  const auto sent = after.find("retention.ms");
+  const bool repeats_keep = how != alteration::incremental && now.retention.age.count() == 0 &&
+                            now.retention.keep.count() > 0 && sent != after.end() &&
+                            sent->second == std::to_string(now.retention.keep.count());
+  if (repeats_keep)
+    after.erase(sent);
   for (const auto& [name, value] : before)
     if (!after.contains(name))
       update.kafka_configs[name] = std::nullopt;
@@ -227,7 +234,7 @@ topic_update plan_alteration(const topic_view& now, alteration how, const kafka_
       update.kafka_configs[found->first] = found->second;
   const auto retention = retention_of(after, defaults);
   const bool has_new_policy = is_kept_whole(before) != is_kept_whole(after);
-  if (has_new_policy || update.kafka_configs.contains("retention.ms")) {
+  if (has_new_policy || (!repeats_keep && update.kafka_configs.contains("retention.ms"))) {
     update.retention.keep = retention.keep;
     update.retention.age = retention.age;
   }

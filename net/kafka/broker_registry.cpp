@@ -35,11 +35,15 @@ broker_registry::broker_registry(frontend::loop& home, const gateway_options& op
   if (const auto found = node.data->record(broker_table_key); found && *found)
     stored_ = **found;
   table_ = parse_broker_table(stored_);
-  if (node.cluster.is_clustered)
+  if (node.cluster.is_clustered) {
     partition_relay_.emplace(home, "partitions/",
                              [this](const versioned_list& records, frontend::news_kind kind) {
                                take_partitions(records, kind);
                              });
+    for (const auto& [id, each] : node.data->recovered())
+      unknown_replicas_.emplace(id.topic, id);
+    self_.has_unknown_replicas = !unknown_replicas_.empty();
+  }
   tick();
 }
 
@@ -121,6 +125,7 @@ void broker_registry::take_partitions(const versioned_list& records, frontend::n
 void broker_registry::tick() {
   home_.after(registry_tick_interval, [this] { tick(); });
   table_relay_.tick();
+  check_replicas();
   start_update();
   if (!partition_relay_ || std::exchange(is_listing_nodes_, true))
     return;
@@ -132,6 +137,25 @@ void broker_registry::tick() {
       node_count_ = nodes_.size();
       list_live();
     }
+  });
+}
+
+void broker_registry::check_replicas() {
+  if (unknown_replicas_.empty() || std::exchange(is_listing_topics_, true))
+    return;
+  admin_.ask(list_leaders_call{}, [this](client_answer&& answer) {
+    is_listing_topics_ = false;
+    if (const auto* const topics = std::get_if<topic_list>(&answer))
+      for (const auto& each : *topics)
+        unknown_replicas_.erase(each->id);
+    const auto is_deleted = [this](partition_id id) {
+      const auto found = home_.node().context->data->current(id);
+      return !found && found.error().code == ec::unknown_partition;
+    };
+    while (!unknown_replicas_.empty() && is_deleted(unknown_replicas_.begin()->second))
+      unknown_replicas_.erase(unknown_replicas_.begin());
+    self_.has_unknown_replicas = !unknown_replicas_.empty();
+    start_update();
   });
 }
 
@@ -147,6 +171,9 @@ void broker_registry::list_live() {
                                   (node->record.process == process_id{} && node->reachable))))
       live_.push_back(each);
   }
+  // A node that has left for good stays in the table.
+  awaits_adoption_ =
+      std::ranges::any_of(nodes_.empty() ? table_.brokers : live_, &broker::has_unknown_replicas);
 }
 
 bool broker_registry::needs_producer_ids() const {
@@ -156,8 +183,10 @@ bool broker_registry::needs_producer_ids() const {
 }
 
 void broker_registry::start_update() {
+  const auto* const entered = table_.find(self_.node);
+  const bool is_current = entered && entered->has_unknown_replicas == self_.has_unknown_replicas;
   if (updating_.is_running() || !recorded_ || !home_.node().context->is_finalized() ||
-      (recorded_->value == stored_ && !needs_producer_ids()))
+      (recorded_->value == stored_ && is_current && !needs_producer_ids()))
     return;
   updating_ = update();
   updating_.start();

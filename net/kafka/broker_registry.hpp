@@ -15,6 +15,7 @@ public:
   broker_registry(frontend::loop& home, const gateway_options& options);
 
   [[nodiscard]] std::vector<broker> live() const override;
+  [[nodiscard]] bool awaits_adoption() const override { return awaits_adoption_; }
   [[nodiscard]] std::string cluster_id() const;
   /// Whether this process has entered the table.
   [[nodiscard]] bool is_registered() const { return is_registered_; }
@@ -34,22 +35,25 @@ private:
   void take_table(const versioned_list& records, frontend::news_kind kind);
   void take_partitions(const versioned_list& records, frontend::news_kind kind);
   void tick();
+  void check_replicas();
   void start_update();
   frontend::task<> update();
   [[nodiscard]] bool needs_producer_ids() const;
   void list_live();
 
   frontend::loop& home_;
-  const broker self_;
+  broker self_;
   frontend::admin_client admin_;
   frontend::record_relay table_relay_;
   std::optional<frontend::record_relay> partition_relay_; ///< in a cluster
   std::optional<versioned_record> recorded_;              ///< none: not read yet
   std::string stored_;                                    ///< the table in this node's store
   node_list nodes_;
-  bool is_listing_nodes_ = false;
+  /// A replica of each stored topic that the coordinator has not listed since the node's start.
+  std::map<topic_id, partition_id> unknown_replicas_;
+  bool is_listing_nodes_ = false, is_listing_topics_ = false;
   milliseconds block_taken_at_{};
-  std::atomic<bool> is_registered_{false};
+  std::atomic<bool> is_registered_{false}, awaits_adoption_{true};
   std::atomic<std::size_t> node_count_{1};
 
   mutable std::mutex guard_; ///< for the next four

@@ -175,7 +175,7 @@ frontend::task<error> group_host::join_or_sync(group_ptr group, group_call& call
 void group_host::tick() {
   timer_ = home_.start_timer(group_tick, [this] { tick(); });
   const auto now = home_.now();
-  if (!node_.coordinator_up)
+  if (!node_.coordinator_up || brokers_.awaits_adoption())
     interrupted_at_ = now;
   is_recovering_ = now < interrupted_at_ + write_back_duration;
   const bool scans = now >= next_scan_;

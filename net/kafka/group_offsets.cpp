@@ -98,6 +98,11 @@ frontend::task<> group_handler::commit_offsets(requested_group& group) {
   if (code != error::none)
     co_return group.fail(code);
   co_await ask_positions(group, offset_request::kind::commit, call.fence);
+  // librdkafka repeats a commit only if all its partitions have failed.
+  for (const auto retried : {error::not_coordinator, error::coordinator_load_in_progress})
+    if (has_partition_with(group, retried))
+      for (auto& topic : group.topics)
+        replace_code(topic, error::none, retried);
   if (!has_partition_with(group, error::not_coordinator))
     co_return;
   // Either another node has the group, or its record was lost. A write decides which. The client

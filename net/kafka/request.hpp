@@ -25,6 +25,9 @@ public:
   /// The live nodes that serve Kafka's protocol, by id. While the coordinator is away: the last
   /// known ones.
   [[nodiscard]] virtual std::vector<broker> live() const = 0;
+  /// Whether a node has replicas that await `waybill cluster adopt`. Until then, an unknown topic
+  /// may have records and positions.
+  [[nodiscard]] virtual bool awaits_adoption() const = 0;
 
 protected:
   ~broker_list() = default;

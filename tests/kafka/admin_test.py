@@ -60,6 +60,13 @@ def altered_settings_outlast_a_restart(node: KafkaNode) -> None:
     must("they replace the former ones", retention(node, "altered") == (2 * DAY, 2 * DAY, 0), topics(node))
 
 
+def settings_that_are_sent_back_drop_nothing(node: KafkaNode) -> None:
+    node.waybill.call("topic", "create", "echoed", "--keep", "1d")
+    described = {name: each.value for name, each in ask(node, "describe_configs", ConfigResource("topic", "echoed")).items()}
+    ask(node, "alter_configs", ConfigResource("topic", "echoed", described | {"compression.type": "lz4"}))
+    must("the topic still has no maximum", retention(node, "echoed") == (DAY, 0, 0), topics(node))
+
+
 def a_refused_topic_is_not_created(node: KafkaNode) -> None:
     create_topic(node.address, "taken")
     before = set(topics(node))
@@ -120,4 +127,5 @@ def deleted_records_stay_deleted(node: KafkaNode) -> None:
 if __name__ == "__main__":
     with kafka_node(parse_bin(__doc__)) as started:
         run_cases(started, nothing_unread_is_dropped_unless_asked_for, altered_settings_outlast_a_restart,
+                  settings_that_are_sent_back_drop_nothing,
                   a_refused_topic_is_not_created, a_deleted_topic_leaves_no_records_or_commits, deleted_records_stay_deleted)

@@ -105,7 +105,6 @@ def main() -> None:
         for each in ZOOKEEPER, *"321":
             cluster.act("start", each)
         await_brokers(cluster, cluster_id)
-        until("the loss is noticed", lambda: "cluster adopt" in cluster.try_call("topic", "describe", "orders")[1])
         must("no empty topic takes the name of the lost one", metadata(first, "orders").topics == [(5, "orders", False, [])])
         until("it is adopted", lambda: cluster.try_call("cluster", "adopt", "--yes")[0] == 0)
         leader = cluster.leader("orders")

@@ -3,14 +3,19 @@
 import argparse
 import shutil
 import struct
+import time
 from pathlib import Path
 
+from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest  # type: ignore[import]
+
 from group_clients import Member, await_shares, committed, fill, listed_groups, outsider, try_commit
+from raw_client import RawClient
 from support.checks import must, say, until
 from support.kafka_brokers import KafkaCluster, KafkaNode, audit_passes, create_topic, work_folder
 from support.local_cluster import ZOOKEEPER
 
 GROUP = "night shift"  # not a Waybill name, so only its record knows it
+LEADER_NOT_AVAILABLE, LOAD_IN_PROGRESS = 5, 14
 
 
 def restore_from_the_future(binaries: Path, machine_faults: Path, work: Path) -> None:
@@ -28,6 +33,16 @@ def restore_from_the_future(binaries: Path, machine_faults: Path, work: Path) ->
         node.waybill.call("restore", work / "backup", "--into", work / "cluster" / "node-1")
     finally:
         node.kill_if_alive()
+
+
+def no_node_resets_a_position_before_the_adoption(cluster: KafkaCluster) -> None:
+    """Only node 1 has the restored replicas."""
+    time.sleep(33)  # for 30 s after its start, a node doubts every unknown topic
+    for address in cluster.addresses.values():
+        with RawClient(address) as client:
+            found = client.ask(OffsetFetchRequest[3](GROUP, [("old", [0])]))
+            must("the consumer must ask again", found.error_code == LOAD_IN_PROGRESS, found)
+            must("no empty topic takes the name", client.metadata("old").topics[0][0] == LEADER_NOT_AVAILABLE)
 
 
 def a_restored_group_continues(cluster: KafkaCluster) -> None:
@@ -91,6 +106,21 @@ def a_partition_without_a_leader_keeps_its_position(cluster: KafkaCluster) -> No
         until("the partition gets the new group", lambda: len(cluster.objects("group", "list", "lone")) == 2)
 
 
+def a_commit_that_fails_in_one_partition_fails_in_all(cluster: KafkaCluster) -> None:
+    cluster.call("topic", "create", "spread", "--partitions", "3", "--replicas", "1", "--allow-single-replica")
+    leaders = {cluster.leader("spread", each) for each in range(3)}
+    must("the topic has several leaders", len(leaders) > 1, leaders)
+    with outsider(cluster.address, "partial") as consumer:
+        until("it commits", lambda: try_commit(consumer, "spread", [0, 1, 2], 0))
+    owner = cluster.coordinator("partial")
+    stopped = min(leaders - {owner})
+    cluster.act("stop", stopped)
+    with RawClient(cluster.addresses[owner]) as client:
+        found = client.ask(OffsetCommitRequest[2]("partial", -1, "", -1, [("spread", [(each, 0, "") for each in range(3)])]))
+    must("librdkafka would repeat it", [code for _, code in found.topics[0][1]] == [LOAD_IN_PROGRESS] * 3, found)
+    cluster.act("start", stopped)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin", type=Path, required=True, help="the build's apps folder")
@@ -100,7 +130,8 @@ def main() -> None:
         restore_from_the_future(options.bin, options.machine_faults.resolve(), work)
         cluster = KafkaCluster(options.bin, work)
         with cluster:
-            for case in a_restored_group_continues, members_outlive_coordinators, a_partition_without_a_leader_keeps_its_position:
+            for case in (no_node_resets_a_position_before_the_adoption, a_restored_group_continues, members_outlive_coordinators,
+                         a_partition_without_a_leader_keeps_its_position, a_commit_that_fails_in_one_partition_fails_in_all):
                 say(case.__name__.replace("_", " "))
                 case(cluster)
             cluster.await_in_sync()

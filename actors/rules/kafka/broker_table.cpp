@@ -35,7 +35,7 @@ std::string table_text(const broker_table& table) {
   for (const auto& each : table.brokers)
     out << each.id << ' ' << std::quoted(each.node) << ' ' << each.process.value << ' '
         << std::quoted(each.host) << ' ' << each.port << ' ' << std::quoted(each.rack) << ' '
-        << each.producer_ids_end << '\n';
+        << each.producer_ids_end << ' ' << each.has_unknown_replicas << '\n';
   return out.str();
 }
 
@@ -49,7 +49,7 @@ broker_table parse_broker_table(const std::string& text) {
   table.created = wall_time{std::chrono::milliseconds{created}};
   for (broker each; in >> each.id >> std::quoted(each.node) >> each.process.value >>
                     std::quoted(each.host) >> each.port >> std::quoted(each.rack) >>
-                    each.producer_ids_end;)
+                    each.producer_ids_end >> each.has_unknown_replicas;)
     insert_broker(table, each);
   return table;
 }

@@ -16,6 +16,7 @@ struct broker {
   std::uint16_t port = 0;
   std::string rack{};
   std::int64_t producer_ids_end = 0; ///< of the last block that the node has taken
+  bool has_unknown_replicas = false; ///< of topics that the coordinator has no record of
   friend bool operator==(const broker&, const broker&) = default;
 };
 

@@ -140,6 +140,7 @@ definitions catalog_for(base_reader& base, std::set<topic_id> topics,
       return;
     from.amqp.merge(found.amqp);
     found.amqp = std::move(from.amqp);
+    found.kafka_groups.merge(from.kafka_groups);
   };
   for (auto later = at + 1; later < all.size() && !topics.empty(); ++later)
     take_missing(read(later));
