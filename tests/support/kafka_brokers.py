@@ -133,6 +133,20 @@ def take(reader: Any, count: int) -> list[Any]:
     return records
 
 
+def take_and_commit(address: str, group: str, topic: str) -> tuple[int, str]:
+    """As a member of the group. @returns the next record's offset and value"""
+    with contextlib.closing(consumer(address, group, {"log_level": 0})) as member:
+        member.subscribe([topic])
+        records = take(member, 1)
+
+        def commit() -> bool:
+            with contextlib.suppress(confluent_kafka.KafkaException):
+                return not member.commit(records[0], asynchronous=False)[0].error
+            return False
+        until("the commit succeeds", commit)
+        return values_of(records)[0]
+
+
 def read_partition(address: str, topic: str, partition: int = 0, offset: int = confluent_kafka.OFFSET_BEGINNING,
                    options: Options | None = None) -> list[Any]:
     """@returns the records up to the high watermark. It joins no group and commits nothing."""

@@ -26,6 +26,7 @@ import rolling_restart_test as traffic  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster_up import Cluster  # noqa: E402
+from support.kafka_brokers import produce, take_and_commit  # noqa: E402
 
 SAMPLES = programs.READER.parent / "samples"
 NODES = traffic.NODES
@@ -194,6 +195,9 @@ def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -
 
 def finalize(cluster: Cluster, clients: Clients) -> None:
     cli, directories = cluster.cli, [cluster.directory / f"node-{node}" for node in NODES]
+    until("Kafka's clients are refused, and the log says why",
+          lambda: programs.try_run("kcat", "-b", cluster.kafka[0], "-L", "-m", "1")[0] != 0
+          and "Kafka's protocol" in (cluster.directory / "node-1.log").read_text())
     cluster.do("stop", "3")
     status, said = cli.try_call("cluster", "finalize")
     must("an absent node stops it by name", status == 1 and "node 3 has replicas" in said.lower(), said)
@@ -212,6 +216,19 @@ def finalize(cluster: Cluster, clients: Clients) -> None:
     must("no leader has changed", epochs == [each["epoch"] for each in cli.objects("partition", "list")])
     check_sample(cli, "cluster-2", cluster.amqp[0])
     say("finalized under traffic")
+
+
+def a_kafka_group_outlives_a_rolling_restart(cluster: Cluster) -> None:
+    address = ",".join(cluster.kafka)
+    produce(address, "clicks", ["0", *NODES])
+    take_and_commit(address, "night shift", "clicks")
+    for node in NODES:
+        for action in "stop", "start":
+            cluster.do(action, node)
+        await_whole(cluster)
+        found = take_and_commit(address, "night shift", "clicks")
+        must("it continues at its commit", found == (int(node), node), found)
+    say("Kafka's clients are served, and keep their position through a rolling restart")
 
 
 def version_is_written_back(cluster: Cluster) -> None:
@@ -260,6 +277,7 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     stored = json.loads(cli.call("audit", traffic.TOPIC, "--deep", "--json").splitlines()[-1])["confirmed"]
     must("every line is stored once", stored == len(lines), (stored, len(lines)))
     say(f"{len(lines)} lines meanwhile: each confirmed, stored once, proved and consumed")
+    a_kafka_group_outlives_a_rolling_restart(cluster)
     version_is_written_back(cluster)
 
 

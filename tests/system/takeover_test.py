@@ -19,6 +19,7 @@ from restore_scene import contents, fill, lines_of, proves  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster_up import Cluster  # noqa: E402
+from support.kafka_brokers import produce, take_and_commit  # noqa: E402
 
 PASSWORD = "only-the-first-site-was-told"
 
@@ -40,6 +41,11 @@ def route(site: Cluster, body: bytes) -> None:
             return True
         return False
     until("a message to the exchange is confirmed", is_confirmed)
+
+
+def kafka_group_reads(site: Cluster, offset: int) -> None:
+    found = take_and_commit(",".join(site.kafka), "night shift", "clicks")
+    must("a Kafka group continues at its commit", found == (offset, str(offset)), found)
 
 
 def standby(source: Cluster, site: Cluster, node: int) -> list[Any]:
@@ -81,6 +87,8 @@ def work_at_first_site(first: Cluster, second: Cluster, work: pathlib.Path) -> N
                              stderr=notes)
     try:
         fill(cli, "orders", work / "first", "--partitions", "1")
+        produce(",".join(first.kafka), "clicks", "012")
+        kafka_group_reads(first, 0)
         cli.call("user", "add", "shop", "--administer", "--password", lines=[PASSWORD])
         with channel_to(first) as channel:
             channel.exchange_declare("events", "topic", durable=True)
@@ -132,6 +140,7 @@ def disaster(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
     cli.call("publish", "orders", work / "input", "--producer", "till")
     must("a producer's retry adds only what is missing", contents(cli)["orders", 0][0] == 111, contents(cli))
     route(second, b"second site")
+    kafka_group_reads(second, 1)
     say("the second site has taken over, and knows what it lacks")
 
 
@@ -148,6 +157,7 @@ def way_back(first: Cluster, second: Cluster, work: pathlib.Path) -> None:
     must("nothing is lost on the way back", of_users(first) == before, (before, of_users(first)))
     proves(first.cli, work / "first", work / "failover", work / "second")
     route(first, b"back")
+    kafka_group_reads(first, 2)
     with channel_to(first) as channel:
         bodies = [channel.basic_get("paid", auto_ack=True)[2] for _ in range(4)]
     must("the queue has the messages of all three", bodies == [b"first site", b"second site", b"back", None], bodies)
