@@ -1,6 +1,7 @@
 // Passes each administrative call to the leaders or supervisors concerned, and answers the client.
 #include "actors/session/admin_session.hpp"
 
+#include "actors/figures/connection_registry.hpp"
 #include "actors/node/version_keeper.hpp"
 #include "actors/process_figures.hpp"
 #include "actors/rules/serving/fetch_handler.hpp"
@@ -205,6 +206,14 @@ struct admin_session_state : admin_letter_calls {
   }
 
   void operator()(call_id call, const seek_group_call& what) {
+    if (!what.target.only_look &&
+        args.node->figures->clients->member_count(what.topic, what.group) > 0)
+      return answer(
+          call,
+          failure{
+              ec::bad_argument,
+              "group \"" + what.group +
+                  "\" has Kafka consumers, whose next commit would undo a seek: stop them first"});
     forward_to_leader(call, what, atom::seek_v, what.group, what.target);
   }
 

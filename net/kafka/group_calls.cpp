@@ -59,6 +59,14 @@ frontend::task<offset_results> ask_topic(frontend::loop& on, std::string topic,
   co_return co_await ask_partitions(on, nullptr, std::move(calls));
 }
 
+frontend::task<bool> hand_back(frontend::loop& on, std::string topic, std::string group) {
+  set_group_call call{std::move(topic), std::move(group), {}};
+  call.change.kind = group_kind::leases;
+  auto change = ask_as_node(on, std::move(call));
+  const auto done = co_await change;
+  co_return !frontend::failure_in(done);
+}
+
 frontend::task<group_survey> survey_groups(frontend::loop& on) {
   auto listing = ask_as_node(on, list_topics_call{});
   const auto listed = co_await listing;

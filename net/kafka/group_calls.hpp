@@ -17,6 +17,10 @@ using offset_results = std::vector<result<offset_result>>;
 [[nodiscard]] frontend::task<offset_results> ask_topic(frontend::loop& on, std::string topic,
                                                        offset_request request);
 
+/// Makes the group a native one in all partitions of the topic. @returns whether it did
+[[nodiscard]] frontend::task<bool> hand_back(frontend::loop& on, std::string topic,
+                                             std::string group);
+
 /// The groups of all protocols, as the leaders report them, regardless of grants.
 struct group_survey {
   struct group {

@@ -108,6 +108,11 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
       progress.retry_at = home_.now() + retry_interval;
     }
   }
+  // Native consumers keep the group in one partition, so they must not lose it in the others.
+  if (what == kind::attach && progress.refusal && progress.refusal->code == ec::bad_argument) {
+    progress.is_done = co_await hand_back(home_, topic, request.group);
+    progress.retry_at = home_.now() + retry_interval;
+  }
   --jobs_;
   progress.is_running = false;
   if (detaches && progress.generation == group->rules->state().generation &&
@@ -132,9 +137,18 @@ frontend::task<error> group_host::remove(group_ptr group, topic_names topics) {
   for (auto topic = topics.begin(); topic != topics.end() && code == error::none; ++topic) {
     const auto results = co_await ask_topic(home_, *topic, request);
     code = group->ended;
-    for (const auto& each : results) // a group that was handed back to native consumers stays
-      if (!each && each.error().code != ec::bad_argument && each.error().code != ec::unknown_topic)
-        code = error::coordinator_load_in_progress;
+    for (const auto& each : results) {
+      // A group that was handed back to native consumers stays.
+      if (each || each.error().code == ec::bad_argument || each.error().code == ec::unknown_topic)
+        continue;
+      code = error::coordinator_load_in_progress;
+      if (each.error().code == ec::limit_reached) {
+        code = error::policy_violation;
+        group->used_at = home_.now(); // its expiry begins again
+        home_.node().log(each.error().detail);
+        break;
+      }
+    }
   }
   while (group->is_storing)
     co_await group->changed.next();

@@ -14,8 +14,8 @@ struct conversion_limits {
 };
 
 struct converted_batch {
-  /// Passes `check_batch`. It is compressed if the records were. A large one has room before it,
-  /// as from `batch_with_room`.
+  /// Passes `check_batch`. Up to 4 MiB, it is compressed if the records were. A large one has room
+  /// before it, as from `batch_with_room`.
   shared_bytes batch;
   std::uint32_t records = 0;
   std::optional<std::uint64_t> producer_id{}; ///< none: the producer is not idempotent

@@ -11,7 +11,7 @@ from confluent_kafka import OFFSET_INVALID, KafkaError, TopicPartition  # type: 
 
 from group_clients import Member, await_shares, committed, fill, listed_groups, outsider, try_commit
 from support.checks import TIMEOUT, must, until
-from support.kafka_brokers import KafkaNode, create_topic, kafka_node, refusal, run_cases
+from support.kafka_brokers import KafkaNode, create_topic, kafka_node, produce, refusal, run_cases
 from support.programs import ask_http, free_port, parse_bin
 
 HTTP = f"127.0.0.1:{free_port()}"
@@ -162,6 +162,46 @@ def a_native_group_is_taken_over_and_handed_back(node: KafkaNode) -> None:
     must("they continue at the commit", node.waybill.call(*consume, "--max", "2").split() == ["8", "9"])
 
 
+def a_declared_group_outlasts_a_member_without_commits(node: KafkaNode) -> None:
+    node.waybill.call("topic", "create", "invoices", "--partitions", "1")
+    node.waybill.call("group", "set", "invoices", "declared", "--kind", "offsets")
+    with Member(node.address, "declared", "invoices") as member:
+        member.client.subscribe(["invoices", "shared"])
+        until("it has both topics", lambda: len(member.partitions()) == 5)
+    until("it leaves the other topic", lambda: "declared" not in native_groups(node, "shared"))
+    fill(node.address, "invoices")
+    node.waybill.call("consume", "invoices", "--group", "other", "--max", "10")
+    must("the records wait for it", native_groups(node, "invoices")["declared"][0]["ready"] == 10)
+
+
+def a_seek_needs_the_members_stopped(node: KafkaNode) -> None:
+    seek = ("group", "seek", "invoices", "declared", "latest", "--yes")
+    with Member(node.address, "declared", "invoices") as member:
+        await_shares(1, member)
+        status, said = node.waybill.try_call(*seek)
+        must("it is refused", status != 0 and "stop them first" in said, said)
+    node.waybill.call(*seek)
+    must("then it moves the position", committed(node.address, "declared", "invoices") == [10])
+
+
+def dead_letters_and_redriven_messages_keep_their_group(node: KafkaNode) -> None:
+    create_topic(node.address, "mails", 2)
+    produce(node.address, "mails", [{"value": "bad", "partition": 0}])
+    node.waybill.call("group", "set", "mails", "mailer", "--attempts", "1")
+    node.waybill.try_call("consume", "mails", "--group", "mailer", "--max", "1", "--exec", "false")
+    with Member(node.address, "mailer", "mails") as member:
+        await_shares(2, member)
+    codes = delete_offset(node, "mailer", "mails"), delete_group(node, "mailer")
+    must("neither call deletes the letter", codes == (KafkaError.POLICY_VIOLATION,) * 2, codes)
+    node.waybill.call("group", "set", "mails", "mailer", "--kind", "leases")
+    node.waybill.call("dlq", "redrive", "mails", "--group", "mailer", "--all")
+    with Member(node.address, "mailer", "mails") as member:
+        must("one partition refuses a join", first_error(member).code() == KafkaError.INCONSISTENT_GROUP_PROTOCOL, member.errors)
+    produce(node.address, "mails", [{"value": "good", "partition": 1}])
+    read = node.waybill.call("consume", "mails", "--group", "mailer", "--max", "2").split()
+    must("native consumers still have both", sorted(read) == ["bad", "good"], read)
+
+
 def limits_hold_and_idle_groups_expire(node: KafkaNode) -> None:
     create_topic(node.address, "orders")
     with Member(node.address, "busy", "orders") as busy:
@@ -183,7 +223,8 @@ def main() -> None:
         run_cases(node, members_rebalance_eagerly_and_cooperatively, a_static_member_restarts_without_a_rebalance,
                   all_tools_show_one_lag, positions_keep_their_order_and_metadata, users_see_and_delete_only_what_is_granted,
                   only_unused_groups_and_offsets_are_deleted, one_commit_keeps_the_group_in_all_partitions,
-                  a_native_group_is_taken_over_and_handed_back)
+                  a_native_group_is_taken_over_and_handed_back, a_declared_group_outlasts_a_member_without_commits,
+                  a_seek_needs_the_members_stopped, dead_letters_and_redriven_messages_keep_their_group)
     with kafka_node(binaries, "--kafka.members-max=1", "--kafka.groups-max=2", "--kafka.group-expiry=2s") as node:
         run_cases(node, limits_hold_and_idle_groups_expire)
 

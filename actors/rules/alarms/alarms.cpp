@@ -148,7 +148,7 @@ constexpr std::array kinds{
                "Unread messages in topics with `keep`, such as Kafka's, have reached a quarter of "
                "the free disk space.",
                "Consume them, delete abandoned groups, or let them expire with `waybill topic set "
-               "TOPIC --retain-age DURATION`."},
+               "TOPIC --keep AGE --retain-age AGE`."},
     alarm_kind{"queue-full", "A group or queue has reached its length limit, and refuses messages.",
                "Add consumers, or raise the limit with `waybill group set` or the queue's policy."},
     alarm_kind{"queue-overflowing",

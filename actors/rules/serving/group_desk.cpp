@@ -65,10 +65,19 @@ failure has_other_filter(const leader& lead, const std::string& group, const std
 
 void group_desk::set(const std::string& group, const policy_update& change,
                      answer_to<void> answer) {
-  create_or_update(group, change, group_start::earliest,
-                   [answer = std::move(answer)](const result<bool>& done) {
-                     answer(done ? result<void>{} : done.error());
-                   });
+  // Without a position, a Kafka group goes with its last member. A declared one must stay.
+  const bool is_declared = change.kind == group_kind::offsets && !change.keep_filter;
+  create_or_update(
+      group, change, group_start::earliest,
+      [this, group, is_declared, answer = std::move(answer)](const result<bool>& done) {
+        if (!done || !is_declared || position_of(context_.groups(), group).offset)
+          return answer(done ? result<void>{} : done.error());
+        if (const auto why = context_.refusal_for(group))
+          return answer(*why);
+        const group_record first{
+            group_action::commit, group, {}, context_.groups().first_unsettled(group, {})};
+        context_.append(entry_kind::group, first, answering(answer));
+      });
 }
 
 void group_desk::ensure(const join_request& request, answer_to<bool> answer) {

@@ -25,6 +25,7 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
     return remove(request, report);
   policy_update change;
   change.kind = group_kind::offsets;
+  change.keep_filter = true; // as at a join
   groups_.set(request.group, change, [this, request, report](const result<void>& done) {
     if (done && request.what == kind::commit)
       commit(request, report);
@@ -82,6 +83,11 @@ void offset_handler::remove(const offset_request& request, const answer_to<void>
     return answer(failure{ec::bad_argument, "group \"" + group + "\" of " +
                                                 context_.lead().subject() +
                                                 " is not Kafka's: use `waybill group delete`"});
+  if (context_.leases().has_letters(group))
+    return answer(
+        failure{ec::limit_reached, "group \"" + group + "\" of " + context_.lead().subject() +
+                                       " is not deleted, because it has dead letters: see `waybill "
+                                       "dlq list`, then purge them or use `waybill group delete`"});
   groups_.remove(group, answer);
 }
 
