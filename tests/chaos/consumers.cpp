@@ -76,9 +76,9 @@ public:
       end_lying(ending::left);
   }
 
-  /// The consumer is closed: what still lies was given back.
+  /// The consumer is closed: what still lies was given back. That may have been long before `close`
+  /// returned, since it also waits for the leaders of other partitions.
   void closed() {
-    forget_lapsed();
     while (!lying_.empty())
       end_lying(ending::returned);
   }
@@ -118,6 +118,7 @@ void consume_until(workload& work, consumer from, std::uint32_t group, std::uint
     hands.forget_lapsed();
   }
   hands.answer();
+  hands.forget_lapsed();
   try {
     from.close();
   } catch (const client_error&) {
