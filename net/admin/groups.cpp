@@ -2,6 +2,7 @@
 #include "net/admin/groups.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace waybill::admin {
 
@@ -64,19 +65,31 @@ json group_json(const std::string& topic, const group_info& group) {
 }
 
 group_info find_group(admin_api& depot, const std::string& topic, const std::string& group) {
-  auto groups = depot.list_groups(topic);
-  const auto found = std::ranges::find(groups, group, &group_info::name);
-  if (found != groups.end())
-    return std::move(*found);
   const auto unknown = "Cannot determine whether topic " + topic + " has a group `" + group + "`: ";
-  for (const auto& p : depot.describe_topic(topic).partitions)
-    if (p.state != "leading")
-      throw client_error{{ec::partition_offline, unknown + partition_text(topic, p.number) +
-                                                     " is " + p.state +
-                                                     (p.detail.empty() ? "." : ": " + p.detail)}};
-  throw client_error{{ec::unknown_group, "Topic " + topic + " has no group `" + group +
-                                             "`; `waybill group list " + topic +
-                                             "` lists its groups."}};
+  // The list leaves out a partition whose leader is late, and the description may find it well.
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    auto groups = depot.list_groups(topic);
+    const auto found = std::ranges::find(groups, group, &group_info::name);
+    if (found != groups.end())
+      return std::move(*found);
+    std::set<std::uint32_t> listed;
+    for (const auto& each : groups)
+      for (const auto& p : each.partitions)
+        listed.insert(p.partition);
+    bool is_complete = true;
+    for (const auto& p : depot.describe_topic(topic).partitions) {
+      if (p.state != "leading")
+        throw client_error{{ec::partition_offline, unknown + partition_text(topic, p.number) +
+                                                       " is " + p.state +
+                                                       (p.detail.empty() ? "." : ": " + p.detail)}};
+      is_complete &= p.groups == 0 || listed.contains(p.number);
+    }
+    if (is_complete)
+      throw client_error{{ec::unknown_group, "Topic " + topic + " has no group `" + group +
+                                                 "`; `waybill group list " + topic +
+                                                 "` lists its groups."}};
+  }
+  throw client_error{{ec::partition_offline, unknown + "a leader answers late; try again."}};
 }
 
 json why_json(const std::string& topic, const std::string& group, const group_finding& f) {

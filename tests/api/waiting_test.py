@@ -28,7 +28,8 @@ def waiting_takes_need_no_threads(served: Served) -> None:
         clients = [stack.enter_context(socket.create_connection((host, int(port)), 120)) for _ in range(TAKES)]
         for each in clients:
             each.sendall(f"POST {GROUP}/take?wait=5m&lease=5m HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
-        until("all takes wait", lambda: api.get(GROUP)["partitions"][0]["consumers"] == TAKES, 120)
+        until("all takes wait", lambda: (found := api.ask("GET", GROUP)).status != 503  # a busy leader answers late
+              and found.json()["partitions"][0]["consumers"] == TAKES, 120)
         must("they need no threads", thread_count(served) <= idle + 4, (idle, thread_count(served)))
         api.refused(503, "overloaded", "POST", GROUP + "/take", {"wait": "1s"})
         for first in range(0, TAKES, 100):

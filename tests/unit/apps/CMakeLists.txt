@@ -2,7 +2,7 @@ waybill_test(cli_parts_test
   SOURCES batch_cutter_test.cpp bench_row_test.cpp bench_test.cpp last_line_test.cpp letter_choice_test.cpp
           line_reader_test.cpp outcomes_test.cpp output_test.cpp presence_test.cpp shell_command_test.cpp
           text_test.cpp watched_pipe_test.cpp when_test.cpp
-  export_file_test.cpp
+  export_file_test.cpp find_group_test.cpp
   batch_numbers_test.cpp csv_test.cpp message_reader_test.cpp
   LIBRARIES waybill_cli_parts)
 waybill_test(trace_text_test PROGRAM command_tests SOURCES trace_text_test.cpp LIBRARIES waybill_commands)
