@@ -185,7 +185,7 @@ frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
 void describe_node_configs(const exchange& call, resource& into) {
   if (into.name.empty()) // the cluster's dynamic defaults: there are none
     return;
-  if (std::ranges::none_of(call.gateway.brokers.live(), [&into](const broker& each) {
+  if (std::ranges::none_of(call.gateway.brokers.live(), [&into](const broker_info& each) {
         return std::to_string(each.id) == into.name;
       })) {
     into.outcome = {error::invalid_request, "no live broker has this id"};

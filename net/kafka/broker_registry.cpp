@@ -49,7 +49,7 @@ broker_registry::broker_registry(frontend::loop& home, const gateway_options& op
 
 // ---- Any thread ---------------------------------------------------------------------------------
 
-std::vector<broker> broker_registry::live() const {
+std::vector<broker_info> broker_registry::live() const {
   const std::lock_guard lock{guard_};
   return live_;
 }
@@ -60,13 +60,13 @@ std::string broker_registry::cluster_id() const {
 }
 
 std::vector<partition_metadata>
-broker_registry::partitions_of(const topic_view& topic, std::span<const broker> listed) const {
+broker_registry::partitions_of(const topic_view& topic, std::span<const broker_info> listed) const {
   std::vector<partition_metadata> all(topic.partitions.size());
   const std::lock_guard lock{guard_};
   for (std::uint32_t number = 0; number < all.size(); ++number) {
     auto& told = all[number];
     const auto& place = topic.partitions[number];
-    if (const auto leader = std::ranges::find(listed, place.node, &broker::node);
+    if (const auto leader = std::ranges::find(listed, place.node, &broker_info::node);
         place.leader && leader != listed.end())
       told.leader = leader->id;
     const auto found = replicas_.find(partition_key({topic.id, number}));
@@ -78,7 +78,7 @@ broker_registry::partitions_of(const topic_view& topic, std::span<const broker> 
       if (!replica)
         continue;
       told.replicas.push_back(replica->id);
-      if (std::ranges::count(listed, node, &broker::node) == 0)
+      if (std::ranges::count(listed, node, &broker_info::node) == 0)
         told.offline.push_back(replica->id);
       else if (node == place.node || std::ranges::count(nodes.in_sync, node) > 0)
         told.in_sync.push_back(replica->id);
@@ -172,8 +172,8 @@ void broker_registry::list_live() {
       live_.push_back(each);
   }
   // A node that has left for good stays in the table.
-  awaits_adoption_ =
-      std::ranges::any_of(nodes_.empty() ? table_.brokers : live_, &broker::has_unknown_replicas);
+  awaits_adoption_ = std::ranges::any_of(nodes_.empty() ? table_.brokers : live_,
+                                         &broker_info::has_unknown_replicas);
 }
 
 bool broker_registry::needs_producer_ids() const {

@@ -14,7 +14,7 @@ class broker_registry final : public broker_list {
 public:
   broker_registry(frontend::loop& home, const gateway_options& options);
 
-  [[nodiscard]] std::vector<broker> live() const override;
+  [[nodiscard]] std::vector<broker_info> live() const override;
   [[nodiscard]] bool awaits_adoption() const override { return awaits_adoption_; }
   [[nodiscard]] std::string cluster_id() const;
   /// Whether this process has entered the table.
@@ -22,8 +22,8 @@ public:
   /// The nodes that this process has heard of, live or not.
   [[nodiscard]] std::size_t node_count() const { return node_count_; }
   /// A leader that is not among `listed` counts as none.
-  [[nodiscard]] std::vector<partition_metadata> partitions_of(const topic_view& topic,
-                                                              std::span<const broker> listed) const;
+  [[nodiscard]] std::vector<partition_metadata>
+  partitions_of(const topic_view& topic, std::span<const broker_info> listed) const;
   /// None: the block is used up, and the coordinator has not granted another yet.
   [[nodiscard]] std::optional<std::int64_t> take_producer_id();
 
@@ -42,7 +42,7 @@ private:
   void list_live();
 
   frontend::loop& home_;
-  broker self_;
+  broker_info self_;
   frontend::admin_client admin_;
   frontend::record_relay table_relay_;
   std::optional<frontend::record_relay> partition_relay_; ///< in a cluster
@@ -58,7 +58,7 @@ private:
 
   mutable std::mutex guard_; ///< for the next four
   broker_table table_;
-  std::vector<broker> live_;
+  std::vector<broker_info> live_;
   std::map<std::string, replica_nodes> replicas_; ///< by the key of the partition's record
   std::int64_t next_producer_id_ = 0, producer_ids_end_ = 0;
 

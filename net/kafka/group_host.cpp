@@ -205,21 +205,21 @@ void group_host::tick() {
 // ---- Records ------------------------------------------------------------------------------------
 
 /// The recorded owner while it lives, and otherwise by rendezvous hashing.
-std::optional<broker> group_host::choose(const std::vector<broker>& live, const std::string& key,
-                                         std::string_view owner) {
+std::optional<broker_info> group_host::choose(const std::vector<broker_info>& live,
+                                              const std::string& key, std::string_view owner) {
   if (live.empty())
     return std::nullopt;
-  if (const auto found = std::ranges::find(live, owner, &broker::node); found != live.end())
+  if (const auto found = std::ranges::find(live, owner, &broker_info::node); found != live.end())
     return *found;
   return std::ranges::max(live, {},
-                          [&](const broker& each) { return hash_of(key + each.node).low; });
+                          [&](const broker_info& each) { return hash_of(key + each.node).low; });
 }
 
-bool group_host::is_here(const std::optional<broker>& node) const {
+bool group_host::is_here(const std::optional<broker_info>& node) const {
   return node && node->node == node_.node;
 }
 
-std::optional<broker> group_host::coordinator_of(const std::string& id) const {
+std::optional<broker_info> group_host::coordinator_of(const std::string& id) const {
   if (!is_loaded_)
     return std::nullopt;
   const auto state = recorded(id);

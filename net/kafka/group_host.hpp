@@ -41,7 +41,7 @@ public:
   /// @errors `group_id_not_found`: there is no record, and this kind of call creates none
   [[nodiscard]] frontend::task<error> run(frontend::loop& from, group_call& call);
   /// None: no broker is known.
-  [[nodiscard]] std::optional<broker> coordinator_of(const std::string& id) const;
+  [[nodiscard]] std::optional<broker_info> coordinator_of(const std::string& id) const;
   [[nodiscard]] bool coordinates(const std::string& id) const;
   /// Without members, like the next.
   [[nodiscard]] std::optional<group_state> recorded(const std::string& id) const;
@@ -86,9 +86,9 @@ private:
   void tick();
 
   // ---- Records: group_host.cpp
-  [[nodiscard]] static std::optional<broker> choose(const std::vector<broker>& live,
-                                                    const std::string& key, std::string_view owner);
-  [[nodiscard]] bool is_here(const std::optional<broker>& node) const;
+  [[nodiscard]] static std::optional<broker_info>
+  choose(const std::vector<broker_info>& live, const std::string& key, std::string_view owner);
+  [[nodiscard]] bool is_here(const std::optional<broker_info>& node) const;
   void take_news(const versioned_list& records, frontend::news_kind kind);
   /// @param state null: the group is gone
   void publish(const std::string& key, const group_state* state);

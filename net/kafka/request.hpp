@@ -24,7 +24,7 @@ class broker_list {
 public:
   /// The live nodes that serve Kafka's protocol, by id. While the coordinator is away: the last
   /// known ones.
-  [[nodiscard]] virtual std::vector<broker> live() const = 0;
+  [[nodiscard]] virtual std::vector<broker_info> live() const = 0;
   /// Whether a node has replicas that await `waybill cluster adopt`. Until then, an unknown topic
   /// may have records and positions.
   [[nodiscard]] virtual bool awaits_adoption() const = 0;

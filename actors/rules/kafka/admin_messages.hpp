@@ -26,8 +26,8 @@ inline constexpr std::int32_t not_asked = INT32_MIN;
 
 struct cluster_metadata {
   std::string id;
-  std::vector<broker> brokers; ///< the first counts as the controller
-  std::int32_t allowed = 0;    ///< `operations`
+  std::vector<broker_info> brokers; ///< the first counts as the controller
+  std::int32_t allowed = 0;         ///< `operations`
 };
 
 struct partition_metadata {

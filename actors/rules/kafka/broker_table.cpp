@@ -13,8 +13,8 @@ namespace {
 constexpr std::int64_t producer_ids_per_millisecond = 1'024;
 
 /// @returns false: its id is taken
-bool insert_broker(broker_table& table, const broker& added) {
-  const auto place = std::ranges::lower_bound(table.brokers, added.id, {}, &broker::id);
+bool insert_broker(broker_table& table, const broker_info& added) {
+  const auto place = std::ranges::lower_bound(table.brokers, added.id, {}, &broker_info::id);
   if (place != table.brokers.end() && place->id == added.id)
     return false;
   table.brokers.insert(place, added);
@@ -23,8 +23,8 @@ bool insert_broker(broker_table& table, const broker& added) {
 
 } // namespace
 
-const broker* broker_table::find(std::string_view node) const {
-  const auto found = std::ranges::find(brokers, node, &broker::node);
+const broker_info* broker_table::find(std::string_view node) const {
+  const auto found = std::ranges::find(brokers, node, &broker_info::node);
   return found == brokers.end() ? nullptr : &*found;
 }
 
@@ -47,9 +47,9 @@ broker_table parse_broker_table(const std::string& text) {
   if (!(in >> table.cluster_id >> created))
     return {};
   table.created = wall_time{std::chrono::milliseconds{created}};
-  for (broker each; in >> each.id >> std::quoted(each.node) >> each.process.value >>
-                    std::quoted(each.host) >> each.port >> std::quoted(each.rack) >>
-                    each.producer_ids_end >> each.has_unknown_replicas;)
+  for (broker_info each; in >> each.id >> std::quoted(each.node) >> each.process.value >>
+                         std::quoted(each.host) >> each.port >> std::quoted(each.rack) >>
+                         each.producer_ids_end >> each.has_unknown_replicas;)
     insert_broker(table, each);
   return table;
 }
@@ -69,8 +69,8 @@ broker_table merge_tables(broker_table recorded, const broker_table& remembered)
   return recorded;
 }
 
-void enter_broker(broker_table& table, broker self) {
-  if (const auto found = std::ranges::find(table.brokers, self.node, &broker::node);
+void enter_broker(broker_table& table, broker_info self) {
+  if (const auto found = std::ranges::find(table.brokers, self.node, &broker_info::node);
       found != table.brokers.end()) {
     self.id = found->id;
     self.producer_ids_end = std::max(self.producer_ids_end, found->producer_ids_end);

@@ -8,7 +8,7 @@
 
 namespace waybill::kafka {
 
-struct broker {
+struct broker_info {
   std::int32_t id = 0;
   std::string node{};
   process_id process{};
@@ -17,15 +17,15 @@ struct broker {
   std::string rack{};
   std::int64_t producer_ids_end = 0; ///< of the last block that the node has taken
   bool has_unknown_replicas = false; ///< of topics that the coordinator has no record of
-  friend bool operator==(const broker&, const broker&) = default;
+  friend bool operator==(const broker_info&, const broker_info&) = default;
 };
 
 struct broker_table {
   std::string cluster_id{}; ///< empty: there is no table
   wall_time created{};
-  std::vector<broker> brokers{}; ///< by id
+  std::vector<broker_info> brokers{}; ///< by id
 
-  [[nodiscard]] const broker* find(std::string_view node) const;
+  [[nodiscard]] const broker_info* find(std::string_view node) const;
   friend bool operator==(const broker_table&, const broker_table&) = default;
 };
 
@@ -40,7 +40,7 @@ inline constexpr std::int64_t producer_id_block = 65'536;
 [[nodiscard]] broker_table merge_tables(broker_table recorded, const broker_table& remembered);
 /// Adds or updates a node, whose id the table chooses: for a new one the number that ends its name,
 /// if that is free.
-void enter_broker(broker_table& table, broker self);
+void enter_broker(broker_table& table, broker_info self);
 /// Above all blocks, and by the clock, so that no id comes again after a restore.
 [[nodiscard]] std::int64_t next_producer_id(const broker_table& table, wall_time now);
 

@@ -52,7 +52,7 @@ struct group_request {
 struct found_coordinator {
   std::string key{};
   status outcome{};
-  broker node{.id = -1};
+  broker_info node{.id = -1};
 };
 struct described_group {
   group_state state{};
