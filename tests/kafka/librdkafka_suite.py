@@ -58,8 +58,9 @@ def list_runs(source: Path) -> list[Run]:
     table = (source / "tests" / "test.c").read_text().partition("struct test tests[] = {")[2].partition("{NULL}")[0]
     by_number: dict[tuple[str, str], list[str]] = {}
     for row in table.split("_TEST(")[1:]:
-        if "TEST_F_LOCAL" not in row and "TEST_F_MANUAL" not in row:
-            name = row.partition(",")[0].strip()
+        name = row.partition(",")[0].strip()
+        is_local = "TEST_F_LOCAL" in row or name.endswith("_mock")  # two lack the flag, but use only librdkafka's mock
+        if not is_local and "TEST_F_MANUAL" not in row:
             scenario = "login" if name.startswith(WITH_LOGIN) else "noautocreate" if "noautocreate" in row else "default"
             by_number.setdefault((scenario, name[:4]), []).append(name)
     runs = []
