@@ -66,6 +66,9 @@ json group_json(const std::string& topic, const group_info& group) {
 
 group_info find_group(admin_api& depot, const std::string& topic, const std::string& group) {
   const auto unknown = "Cannot determine whether topic " + topic + " has a group `" + group + "`: ";
+  const failure missing{ec::unknown_group, "Topic " + topic + " has no group `" + group +
+                                               "`; `waybill group list " + topic +
+                                               "` lists its groups."};
   // The list leaves out a partition whose leader is late, and the description may find it well.
   for (int attempt = 0; attempt < 3; ++attempt) {
     auto groups = depot.list_groups(topic);
@@ -85,9 +88,7 @@ group_info find_group(admin_api& depot, const std::string& topic, const std::str
       is_complete &= p.groups == 0 || listed.contains(p.number);
     }
     if (is_complete)
-      throw client_error{{ec::unknown_group, "Topic " + topic + " has no group `" + group +
-                                                 "`; `waybill group list " + topic +
-                                                 "` lists its groups."}};
+      throw client_error{missing};
   }
   throw client_error{{ec::partition_offline, unknown + "a leader answers late; try again."}};
 }
