@@ -3,11 +3,11 @@ import contextlib
 from collections.abc import Iterator
 from typing import Any
 
-from confluent_kafka import KafkaException, TopicPartition  # type: ignore[import]
+from confluent_kafka import TopicPartition  # type: ignore[import]
 from confluent_kafka.admin import AdminClient  # type: ignore[import]
 
 from support.checks import TIMEOUT, until
-from support.kafka_brokers import Options, consumer, produce
+from support.kafka_brokers import Options, consumer, produce, try_commit
 
 
 class Member:
@@ -41,14 +41,6 @@ class Member:
     def commit(self, offset: int) -> None:
         """In all its partitions. It repeats a commit that fails."""
         until("a commit succeeds", lambda: try_commit(self.client, self.topic, self.partitions(), offset))
-
-
-def try_commit(client: Any, topic: str, partitions: list[int], offset: int) -> bool:
-    try:
-        done = client.commit(offsets=[TopicPartition(topic, each, offset) for each in partitions], asynchronous=False)
-    except KafkaException:
-        return False
-    return not any(each.error for each in done)
 
 
 def await_shares(partitions: int, *members: Member) -> None:

@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Kafka's groups keep their positions through a restore, failovers, and the loss of ZooKeeper's data."""
 import argparse
+import contextlib
 import shutil
 import struct
 import time
@@ -8,10 +9,10 @@ from pathlib import Path
 
 from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest  # type: ignore[import]
 
-from group_clients import Member, await_shares, committed, fill, listed_groups, outsider, try_commit
+from group_clients import Member, await_shares, committed, fill, listed_groups, outsider
 from raw_client import RawClient
 from support.checks import must, say, until
-from support.kafka_brokers import KafkaCluster, KafkaNode, audit_passes, create_topic, work_folder
+from support.kafka_brokers import KafkaCluster, KafkaNode, audit_passes, create_topic, try_commit, work_folder
 from support.local_cluster import ZOOKEEPER
 
 GROUP = "night shift"  # not a Waybill name, so only its record knows it
@@ -35,14 +36,33 @@ def restore_from_the_future(binaries: Path, machine_faults: Path, work: Path) ->
         node.kill_if_alive()
 
 
+def check_awaits_adoption(address: str) -> None:
+    with RawClient(address) as client:
+        found = client.ask(OffsetFetchRequest[3](GROUP, [("old", [0])]))
+        must("the consumer must ask again", found.error_code == LOAD_IN_PROGRESS, found)
+        must("no empty topic takes the name", client.metadata("old").topics[0][0] == LEADER_NOT_AVAILABLE)
+
+
+def await_brokers(address: str, count: int) -> None:
+    def are_listed() -> bool:
+        with contextlib.suppress(ConnectionError), RawClient(address) as client:
+            return len(client.metadata().brokers) == count
+        return False
+    until(f"{address} lists {count} brokers", are_listed)
+
+
 def no_node_resets_a_position_before_the_adoption(cluster: KafkaCluster) -> None:
     """Only node 1 has the restored replicas."""
-    time.sleep(33)  # for 30 s after its start, a node doubts every unknown topic
     for address in cluster.addresses.values():
-        with RawClient(address) as client:
-            found = client.ask(OffsetFetchRequest[3](GROUP, [("old", [0])]))
-            must("the consumer must ask again", found.error_code == LOAD_IN_PROGRESS, found)
-            must("no empty topic takes the name", client.metadata("old").topics[0][0] == LEADER_NOT_AVAILABLE)
+        await_brokers(address, 3)
+    end = time.monotonic() + 33  # for 30 s after its start, a node doubts every unknown topic
+
+    def has_held_throughout() -> bool:
+        is_last = time.monotonic() > end
+        for address in cluster.addresses.values():
+            check_awaits_adoption(address)
+        return is_last
+    until("the answers outlast the nodes' start", has_held_throughout)
 
 
 def a_restored_group_continues(cluster: KafkaCluster) -> None:

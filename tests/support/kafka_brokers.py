@@ -133,17 +133,21 @@ def take(reader: Any, count: int) -> list[Any]:
     return records
 
 
+def try_commit(client: Any, topic: str, partitions: list[int], offset: int) -> bool:
+    try:
+        done = client.commit(offsets=[confluent_kafka.TopicPartition(topic, each, offset) for each in partitions],
+                             asynchronous=False)
+    except confluent_kafka.KafkaException:
+        return False
+    return not any(each.error for each in done)
+
+
 def take_and_commit(address: str, group: str, topic: str) -> tuple[int, str]:
     """As a member of the group. @returns the next record's offset and value"""
     with contextlib.closing(consumer(address, group, {"log_level": 0})) as member:
         member.subscribe([topic])
         records = take(member, 1)
-
-        def commit() -> bool:
-            with contextlib.suppress(confluent_kafka.KafkaException):
-                return not member.commit(records[0], asynchronous=False)[0].error
-            return False
-        until("the commit succeeds", commit)
+        until("the commit succeeds", lambda: try_commit(member, topic, [records[0].partition()], records[0].offset() + 1))
         return values_of(records)[0]
 
 
