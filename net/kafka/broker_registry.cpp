@@ -42,7 +42,6 @@ broker_registry::broker_registry(frontend::loop& home, const gateway_options& op
                              });
     for (const auto& [id, each] : node.data->recovered())
       unknown_replicas_.emplace(id.topic, id);
-    self_.has_unknown_replicas = !unknown_replicas_.empty();
   }
   tick();
 }
@@ -154,7 +153,6 @@ void broker_registry::check_replicas() {
     };
     while (!unknown_replicas_.empty() && is_deleted(unknown_replicas_.begin()->second))
       unknown_replicas_.erase(unknown_replicas_.begin());
-    self_.has_unknown_replicas = !unknown_replicas_.empty();
     start_update();
   });
 }
@@ -184,7 +182,7 @@ bool broker_registry::needs_producer_ids() const {
 
 void broker_registry::start_update() {
   const auto* const entered = table_.find(self_.node);
-  const bool is_current = entered && entered->has_unknown_replicas == self_.has_unknown_replicas;
+  const bool is_current = entered && entered->has_unknown_replicas == !unknown_replicas_.empty();
   if (updating_.is_running() || !recorded_ || !home_.node().context->is_finalized() ||
       (recorded_->value == stored_ && is_current && !needs_producer_ids()))
     return;
@@ -198,6 +196,7 @@ frontend::task<> broker_registry::update() {
   if (next.cluster_id.empty())
     next = {draw_cluster_id(), tls::time_now()};
   auto self = self_;
+  self.has_unknown_replicas = !unknown_replicas_.empty();
   if (needs_producer_ids())
     self.producer_ids_end = next_producer_id(next, tls::time_now()) + producer_id_block;
   enter_broker(next, self);

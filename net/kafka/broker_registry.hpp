@@ -42,7 +42,7 @@ private:
   void list_live();
 
   frontend::loop& home_;
-  broker_info self_;
+  const broker_info self_;
   frontend::admin_client admin_;
   frontend::record_relay table_relay_;
   std::optional<frontend::record_relay> partition_relay_; ///< in a cluster
