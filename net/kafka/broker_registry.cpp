@@ -53,6 +53,12 @@ std::vector<broker_info> broker_registry::live() const {
   return live_;
 }
 
+/// A node that is down counts too: its replicas may be the only ones.
+bool broker_registry::awaits_adoption() const {
+  const std::lock_guard lock{guard_};
+  return !is_registered_ || std::ranges::any_of(table_.brokers, &broker_info::has_unknown_replicas);
+}
+
 std::string broker_registry::cluster_id() const {
   const std::lock_guard lock{guard_};
   return table_.cluster_id;
@@ -169,9 +175,6 @@ void broker_registry::list_live() {
                                   (node->record.process == process_id{} && node->reachable))))
       live_.push_back(each);
   }
-  // A node that has left for good stays in the table.
-  awaits_adoption_ = std::ranges::any_of(nodes_.empty() ? table_.brokers : live_,
-                                         &broker_info::has_unknown_replicas);
 }
 
 bool broker_registry::needs_producer_ids() const {

@@ -15,7 +15,7 @@ public:
   broker_registry(frontend::loop& home, const gateway_options& options);
 
   [[nodiscard]] std::vector<broker_info> live() const override;
-  [[nodiscard]] bool awaits_adoption() const override { return awaits_adoption_; }
+  [[nodiscard]] bool awaits_adoption() const override;
   [[nodiscard]] std::string cluster_id() const;
   /// Whether this process has entered the table.
   [[nodiscard]] bool is_registered() const { return is_registered_; }
@@ -53,7 +53,7 @@ private:
   std::map<topic_id, partition_id> unknown_replicas_;
   bool is_listing_nodes_ = false, is_listing_topics_ = false;
   milliseconds block_taken_at_{};
-  std::atomic<bool> is_registered_{false}, awaits_adoption_{true};
+  std::atomic<bool> is_registered_{false};
   std::atomic<std::size_t> node_count_{1};
 
   mutable std::mutex guard_; ///< for the next four

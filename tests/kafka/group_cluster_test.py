@@ -63,6 +63,12 @@ def no_node_resets_a_position_before_the_adoption(cluster: KafkaCluster) -> None
             check_awaits_adoption(address)
         return is_last
     until("the answers outlast the nodes' start", has_held_throughout)
+    cluster.act("stop", "1")
+    await_brokers(cluster.addresses["2"], 2)
+    check_awaits_adoption(cluster.addresses["2"])
+    cluster.act("start", "1")
+    for address in cluster.addresses.values():
+        await_brokers(address, 3)
 
 
 def a_restored_group_continues(cluster: KafkaCluster) -> None:
