@@ -150,14 +150,14 @@ caf::error members_at(Inspector& f, const Members& all, std::index_sequence<At..
   return f(as_crossing(std::get<At>(all))...);
 }
 
-template <std::size_t Count, std::size_t OldestCount = Count, class Inspector, class T>
+template <std::size_t Count, std::size_t Version9Count = Count, class Inspector, class T>
 caf::error each_member(Inspector& f, T& x) {
-  static_assert(OldestCount <= Count);
+  static_assert(Version9Count <= Count);
   const auto all = tie_members<Count>(x);
-  if constexpr (OldestCount < Count)
+  if constexpr (Version9Count < Count)
     if (const auto* link = dynamic_cast<const versioned_stream*>(&f);
-        link && link->link_version <= oldest_cluster_version)
-      return members_at(f, all, std::make_index_sequence<OldestCount>{});
+        link && link->link_version < cluster_version_0_2)
+      return members_at(f, all, std::make_index_sequence<Version9Count>{});
   return members_at(f, all, std::make_index_sequence<Count>{});
 }
 

@@ -3,7 +3,7 @@
 //
 // A struct crosses member by member, in order; the list below gives only the number of its members.
 // A wrong number does not compile, so a new member cannot be left behind. Structs only grow at
-// their end. One that has grown gets a second number: its members in the oldest cluster version.
+// their end. One that has grown gets a second number: its members in cluster version 9.
 // Over a link of that version the others are left out, and keep their defaults.
 //
 // Too few bytes, or an unknown enumerator, make an incoming message an error. Memory follows the

@@ -158,7 +158,7 @@ interface Session {
                      onRequest :Bool, exclusive :Bool, filter :Text, broadcast :Bool, expiresMs :UInt64,
                      priority :Int32, streamTarget :UInt64 = 0)
       -> (outcome :SubscribeOutcome);
-  # As `subscribe`, in a finalized cluster. Answers when the group exists in every partition that has a leader.
+  # As `subscribe`, from cluster version 10. Answers when the group exists in every partition that has a leader.
   # `filter`: a new group gets it; `badArgument` if the group has another, or none. Empty: whichever the group has.
   # `broadcast`: a new group starts behind the last message. The client names it GROUP.INSTANCE.
   # `expiresMs`: of a new group, as in `Policy`.
@@ -183,7 +183,7 @@ interface Session {
   createTopicWith @56 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32,
                        minInSync :UInt32, local :Bool, allowSingleReplica :Bool, kafka :KafkaOptions)
       -> (outcome :Done);
-  # As `createTopic`, in a finalized cluster.
+  # As `createTopic`, from cluster version 10.
   listTopics @3 () -> (outcome :TopicsOutcome);
   describeTopic @4 (name :Text) -> (outcome :TopicOutcome);
   deleteTopic @5 (name :Text) -> (outcome :Done);
@@ -193,7 +193,7 @@ interface Session {
   setGroup @7 (topic :Text, group :Text, policy :Policy) -> (outcome :Done);
   # Creates the group if it does not exist.
   configureGroup @53 (topic :Text, group :Text, policy :Policy, keepFilter :Bool) -> (outcome :Done);
-  # As `setGroup`, for a policy with `filter` or a later field, in a finalized cluster. A new group has them from its
+  # As `setGroup`, for a policy with `filter` or a later field, from cluster version 10. A new group has them from its
   # start. `keepFilter`: as in `subscribeWith`, an existing group with another filter is `badArgument`.
   deleteGroup @8 (topic :Text, group :Text) -> (outcome :Done);
 
@@ -270,7 +270,7 @@ interface Session {
   # should have, `minInSync` of the topic at the least; 0: as it is. Answers when it is recorded, and which nodes
   # are to have them: those catch up and join, or go, as after `movePartition`.
   setKafkaOptions @57 (name :Text, fetchIgnoresTimes :Int8 = -1, configs :List(KafkaConfig)) -> (outcome :Done);
-  # Changes a topic's `KafkaOptions`, in a finalized cluster. `fetchIgnoresTimes` negative: as it is. A config with an
+  # Changes a topic's `KafkaOptions`, from cluster version 10. `fetchIgnoresTimes` negative: as it is. A config with an
   # empty value is removed, and those that are not named stay.
   listNodes @22 () -> (outcome :NodesOutcome);
   # Of the cluster, as this node sees them.
@@ -325,7 +325,7 @@ interface Session {
   # The exchanges and queues that AMQP clients have declared, as this node knows them.
   readLog @43 (topic :Text, topicId :UInt64, partition :UInt32, after :Position) -> (outcome :LogOutcome);
   # For backups and standbys: about 2 MiB of the committed entries after that position, without those that
-  # were dropped. This call and the next three need the grant `backup`, and a finalized cluster.
+  # were dropped. This call and the next three need the grant `backup`, and cluster version 10.
   readState @44 (topic :Text, topicId :UInt64, partition :UInt32, after :Position, newerThan :UInt64,
                  snapshot :UInt64, checkpointFrom :UInt64, lettersFrom :UInt64) -> (outcome :StateOutcome);
   # The newest checkpoint and its dead letters, in slices, if it is after entry `newerThan` and the log
@@ -495,7 +495,7 @@ interface Producer {
   # The answer comes when the batch is committed.
   close @1 () -> ();
   prepare @2 (partition :UInt32, number :UInt64, previous :UInt64, batch :Data) -> (outcome :PublishOutcome);
-  # As `publish`, and numbered in the same sequence, in a finalized cluster. The batch has one item of `transactions`
+  # As `publish`, and numbered in the same sequence, from cluster version 10. The batch has one item of `transactions`
   # for each message, and no times. No message is delivered before `Session.decide` has committed it.
 }
 

@@ -4,7 +4,7 @@
 # packages of the purposes `build` and `check`, and together take at most 5 minutes on two cores.
 set(WAYBILL_QUICK_TESTS
   # The sources and the manual
-  installed_headers installed_headers_self_test
+  installed_headers installed_headers_self_test version_gates
   include_rules include_rules_self_test ratchet ratchet_self_test awaits docs_references
   docs_references_self_test docs_alarms_page docs_alarms_page_self_test docs_commands docs_tutorial
   # Rules

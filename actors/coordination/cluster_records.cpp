@@ -66,7 +66,7 @@ std::string to_text(const topic_record& r) {
             {"min_in_sync", r.min_in_sync},
             {"durability", r.confirms == durability::local ? "local" : "replicated"},
             {"replicas", r.replicas}};
-  // Only if set: nodes compare these texts, also with those of the previous release.
+  // Only if set: nodes compare these texts, also with those of release 0.1.0.
   if (r.kafka.partitioner == key_partitioner::murmur2)
     text["partitioner"] = "murmur2";
   if (r.kafka.fetch_ignores_times)

@@ -63,7 +63,7 @@ public:
   }
 
   void check(const answer_to<void>& answer) {
-    if (node_->is_finalized())
+    if (has_newest_version())
       return answer({});
     survey([answer](const result<node_names>& found) {
       answer(found ? result<void>{} : found.error());
@@ -71,7 +71,7 @@ public:
   }
 
   void finalize(const answer_to<void>& answer) {
-    if (node_->is_finalized())
+    if (has_newest_version())
       return answer({});
     survey([this, answer](const result<node_names>& found) {
       if (!found)
@@ -89,6 +89,9 @@ private:
     milliseconds deadline;
   };
 
+  [[nodiscard]] bool has_newest_version() const {
+    return node_->has_version(newest_cluster_version);
+  }
   [[nodiscard]] milliseconds timeout() const { return node_->bounds.storage.request_timeout; }
 
   void take_nodes(const versioned_list& records) {
@@ -178,7 +181,7 @@ private:
 
   void answer_requests() {
     std::erase_if(requests_, [this](const finalize_request& request) {
-      if (node_->is_finalized())
+      if (has_newest_version())
         request.answer({});
       else if (const auto why = why_given_up(request))
         request.answer(*why);
@@ -204,13 +207,13 @@ private:
   }
 
   void check_unfinished() {
-    const bool is_overdue = !node_->is_finalized() && !node_->is_bootstrapping &&
+    const bool is_overdue = !has_newest_version() && !node_->is_bootstrapping &&
                             now_of(*self_).wall - upgraded_ >= node_->cluster.upgrade_alarm_after;
     if (is_overdue && !unfinished_.is_raised())
       unfinished_.raise("this node runs release " + node_->label.version +
                         ", but the cluster still has version " +
                         std::to_string(node_->cluster_version) + ", so the new features are off");
-    else if (node_->is_finalized() && unfinished_.is_raised())
+    else if (has_newest_version() && unfinished_.is_raised())
       unfinished_.take_back("the upgrade is finalized");
   }
 
@@ -218,7 +221,7 @@ private:
 
   void save() {
     const version_record own{.version = node_->cluster_version,
-                             .upgraded = node_->is_finalized() ? wall_time{} : upgraded_};
+                             .upgraded = has_newest_version() ? wall_time{} : upgraded_};
     const auto text = std::string{own_version_head} + to_text(own);
     if (node_->is_bootstrapping || saved_ == text || !has_room())
       return;
@@ -231,7 +234,7 @@ private:
   void write(const version_record& record) {
     auto wanted = record;
     const bool is_ready = !requests_.empty() && nodes_that_can_go_back(running()).empty();
-    if (node_->is_finalized() || is_ready || is_new_)
+    if (has_newest_version() || is_ready || is_new_)
       wanted.version = std::max(wanted.version, newest_cluster_version);
     else if (!requests_.empty())
       wanted.target = std::max(wanted.target, newest_cluster_version);

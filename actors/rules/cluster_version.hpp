@@ -10,15 +10,25 @@
 
 namespace waybill {
 
-/// That of the previous release, and of a cluster that has no record of its version.
-inline constexpr std::uint32_t oldest_cluster_version = 9;
-inline constexpr std::uint32_t newest_cluster_version = 10;
+/// Each version is named after the release that introduced it. A feature is gated on one of these,
+/// never on the newest, which would turn it off again during the next upgrade.
+inline constexpr std::uint32_t cluster_version_0_1 = 9;
+inline constexpr std::uint32_t cluster_version_0_2 = 10;
 
-/// The refusal of something that the previous release could not read.
-[[nodiscard]] inline failure needs_finalize(std::string_view feature) {
+/// Also that of a cluster that has no record of its version.
+inline constexpr std::uint32_t oldest_cluster_version = cluster_version_0_1;
+inline constexpr std::uint32_t newest_cluster_version = cluster_version_0_2;
+
+/// The refusal of a feature in a cluster whose version is below `version`.
+[[nodiscard]] inline failure needs_version(std::uint32_t version, std::string_view feature) {
   return {ec::version_unsupported, std::string{feature} + " needs cluster version " +
-                                       std::to_string(newest_cluster_version) +
+                                       std::to_string(version) +
                                        ": upgrade every node, then run `waybill cluster finalize`"};
+}
+
+/// For programs that were written against 0.2.0. New code uses `needs_version`.
+[[nodiscard]] inline failure needs_finalize(std::string_view feature) {
+  return needs_version(cluster_version_0_2, feature);
 }
 
 } // namespace waybill

@@ -330,8 +330,8 @@ struct admin_session_state : admin_letter_calls {
     forward(call, what, self->request(partitions(), patience(), atom::list_v));
   }
   void operator()(call_id call, const group_offset_call& what) {
-    if (!args.node->is_finalized())
-      return answer(call, needs_finalize("Kafka's protocol"));
+    if (!args.node->has_version(cluster_version_0_2))
+      return answer(call, needs_version(cluster_version_0_2, "Kafka's protocol"));
     with_leader(call, what.topic, what.partition,
                 [this, call, what](partition_id, const partition_leader_actor& leader) {
                   forward_watched<offset_result>(call, leader, atom::group_v, what.request);

@@ -169,8 +169,9 @@ struct backup_handler {
 
 void serve_backup_call(admin_calls& session, call_id call, const backup_call& request) {
   const backup_handler handler{session, call};
-  if (request.what != backup_call::kind::list && !session.args.node->is_finalized())
-    return session.answer(call, needs_finalize("a backup or a standby"));
+  if (request.what != backup_call::kind::list &&
+      !session.args.node->has_version(cluster_version_0_2))
+    return session.answer(call, needs_version(cluster_version_0_2, "a backup or a standby"));
   switch (request.what) {
   case backup_call::kind::read_log:
     return handler.read_log(request);

@@ -1,5 +1,5 @@
-// The calls of an admin session that backups and standbys make. Reads and notes need a finalized
-// cluster, because a leader of the previous release does not know them.
+// The calls of an admin session that backups and standbys make. Reads and notes need cluster
+// version 10, because a leader of release 0.1.0 does not know them.
 #pragma once
 
 #include "actors/session/admin_calls.hpp"

@@ -82,8 +82,8 @@ result<kafka::encoded_batch> encode_visible(const entry& e, const fetch_result& 
 
 std::optional<failure> not_led_here(const admin_calls& session, const topic_view& topic,
                                     std::uint32_t partition) {
-  if (!session.args.node->is_finalized())
-    return needs_finalize("Kafka's protocol");
+  if (!session.args.node->has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "Kafka's protocol");
   if (partition >= topic.partitions.size())
     return admin_calls::no_partition(topic, partition);
   const auto& leader = topic.partitions[partition].leader;

@@ -13,20 +13,20 @@ namespace waybill {
                                                        const node_context& node) {
   if (text.empty())
     return std::nullopt;
-  if (!node.is_finalized())
-    return needs_finalize("a filter");
+  if (!node.has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "a filter");
   const auto parsed = filter_expression::parse(text);
   return parsed ? std::nullopt : std::optional{parsed.error()};
 }
 
 [[nodiscard]] inline std::optional<failure> bad_settings(const group_settings& settings,
                                                          const node_context& node) {
-  if (settings.is_broadcast && !node.is_finalized())
-    return needs_finalize("a broadcast");
-  if (settings.expires != milliseconds{0} && !node.is_finalized())
-    return needs_finalize("a group that expires");
-  if (settings.priority != 0 && !node.is_finalized())
-    return needs_finalize("a consumer's priority");
+  if (settings.is_broadcast && !node.has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "a broadcast");
+  if (settings.expires != milliseconds{0} && !node.has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "a group that expires");
+  if (settings.priority != 0 && !node.has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "a consumer's priority");
   return bad_filter(settings.filter, node);
 }
 
@@ -37,19 +37,19 @@ namespace waybill {
                                      "dead-letter or refuse-and-dead-letter"};
   if (change.kind > group_kind::offsets)
     return failure{ec::bad_argument, "the group's kind is not known here: use leases or offsets"};
-  if (!node.is_finalized()) {
+  if (!node.has_version(cluster_version_0_2)) {
     if (change.kind == group_kind::offsets)
-      return needs_finalize("a group of the kind offsets");
+      return needs_version(cluster_version_0_2, "a group of the kind offsets");
     if (change.max_length.value_or(no_length_limit) < no_length_limit ||
         change.max_bytes.value_or(no_length_limit) < no_length_limit ||
         change.overflow > overflow_mode::refuse)
-      return needs_finalize("a length limit");
+      return needs_version(cluster_version_0_2, "a length limit");
     if (change.priorities.value_or(0) > 0)
-      return needs_finalize("a group with priorities");
+      return needs_version(cluster_version_0_2, "a group with priorities");
     if (change.single_active.value_or(false))
-      return needs_finalize("a single active consumer");
+      return needs_version(cluster_version_0_2, "a single active consumer");
     if (change.fail_for.value_or(milliseconds{0}) != milliseconds{0})
-      return needs_finalize("a group's fail-for");
+      return needs_version(cluster_version_0_2, "a group's fail-for");
   }
   return bad_settings({change.filter.value_or(""), change.expires.value_or(milliseconds{0})}, node);
 }

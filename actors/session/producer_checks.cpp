@@ -67,8 +67,8 @@ std::optional<failure> bad_opening(const open_producer_call& request, const node
     return failure{ec::not_allowed,
                    "\"" + request.name +
                        "\" is reserved for redriving dead letters: choose another name"};
-  if (request.name == kafka_producer && !node.is_finalized())
-    return needs_finalize("Kafka's protocol");
+  if (request.name == kafka_producer && !node.has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "Kafka's protocol");
   return std::nullopt;
 }
 

@@ -43,8 +43,8 @@ enum class batch_kind : std::uint8_t { plain, prepared };
 /// Why the topic takes no prepared batch; none: it does.
 [[nodiscard]] inline std::optional<failure>
 bad_prepare(const node_context& node, const std::string& topic, durability confirms) {
-  if (!node.is_finalized())
-    return needs_finalize("a transactional message");
+  if (!node.has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "a transactional message");
   if (confirms == durability::local)
     return failure{ec::bad_argument,
                    "topic \"" + topic +

@@ -6,9 +6,9 @@
 namespace waybill {
 
 bool transaction_calls::refuse_before_finalize(call_id call) const {
-  if (session_.args.node->is_finalized())
+  if (session_.args.node->has_version(cluster_version_0_2))
     return false;
-  session_.answer(call, needs_finalize("a transactional message"));
+  session_.answer(call, needs_version(cluster_version_0_2, "a transactional message"));
   return true;
 }
 

@@ -176,7 +176,7 @@ private:
   std::string recovery_detail_;
   milliseconds recovering_at_{}; ///< when it was last seen so
   bool has_heard_peers_ = false; ///< most of them, as of `update_status`
-  bool has_older_peer_ = false;  ///< one of the previous release has been seen since the start
+  bool has_older_peer_ = false;  ///< one of release 0.1.0 has been seen since the start
   frontend::record_relay relay_;
   task<> flushing_, syncing_, surveying_;
 };

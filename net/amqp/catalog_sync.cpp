@@ -64,7 +64,7 @@ void catalog::apply_trusted() {
 }
 
 /// A node whose disk is new, or older than a backup, cannot see that the coordinator has lost
-/// records. Only the other nodes can tell it. Beside a node of the previous release it must do
+/// records. Only the other nodes can tell it. Beside a node of release 0.1.0 it must do
 /// without that, because such a node writes no markers.
 bool catalog::awaits_peers() const { return sync_ && !has_older_peer_ && !has_heard_peers_; }
 
@@ -85,7 +85,7 @@ task<> catalog::look_for_older_peer() {
   if (const auto* const nodes = std::get_if<node_list>(&answer))
     has_older_peer_ = std::ranges::any_of(*nodes, [](const node_view& each) {
       return each.reachable && each.record.process != process_id{} &&
-             versions_of(each.record).highest < newest_cluster_version;
+             versions_of(each.record).highest < cluster_version_0_2;
     });
   apply_status();
 }
@@ -101,7 +101,8 @@ bool catalog::can_store() {
 void catalog::tick_sync() {
   if (sync_->is_recovering())
     recovering_at_ = bridge_.on().now();
-  if (awaits_peers() && !bridge_.node().is_finalized() && !surveying_.is_running()) {
+  if (awaits_peers() && !bridge_.node().has_version(cluster_version_0_2) &&
+      !surveying_.is_running()) {
     surveying_ = look_for_older_peer();
     surveying_.start();
   }

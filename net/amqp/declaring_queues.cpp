@@ -105,7 +105,8 @@ task<found_queue> declaring::find(std::string_view name, need::kind to) {
 
 /// Dead letters, and the counting of attempts that leads to them, need a topic.
 bool declaring::belongs_in_memory(queue_record wish) const {
-  if (!wish.owner || !all_.settings.exclusive_in_memory || !all_.sessions.node().is_finalized())
+  if (!wish.owner || !all_.settings.exclusive_in_memory ||
+      !all_.sessions.node().has_version(cluster_version_0_2))
     return false;
   if (wish.name.starts_with(reply_prefix)) // no policy applies to it
     return true;

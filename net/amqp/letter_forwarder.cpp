@@ -123,7 +123,7 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
     return of->stays(letter.offset,
                      whose +
                          " routes them in a cycle, to a queue that has dead-lettered them before");
-  const auto spans = bridge_.node().is_finalized() ? spans_in_order : spans_of;
+  const auto spans = bridge_.node().has_version(cluster_version_0_2) ? spans_in_order : spans_of;
   auto by_binding = way.topics.empty() ? message_view{} : waiter->message.stored_by_binding();
   by_binding.headers.emplace_back(round_header, waiter->round);
   waiter->expect(way.queues.size());

@@ -425,7 +425,8 @@ void publishing::start(const std::shared_ptr<publication>& what, const way& to,
   if (to.queues.empty())
     flush(); // its confirm follows its return, before that of the next message
   const auto delay = to.is_delayed ? delay_of(*what->given) : milliseconds{0};
-  const auto spans = scope_.all.sessions.node().is_finalized() ? spans_in_order : spans_of;
+  const auto spans =
+      scope_.all.sessions.node().has_version(cluster_version_0_2) ? spans_in_order : spans_of;
   for (const auto& each : to.queues) {
     const bool is_bound = !each->is_declared() && to.topics.contains(each->topic);
     auto content = is_bound ? what->message.stored_by_binding() : what->message.stored();

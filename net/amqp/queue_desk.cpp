@@ -16,16 +16,17 @@ bool is_refused_with(const client_answer& what, ec code) {
   return why && why->code == code;
 }
 
-/// The previous release would not read the record of such a queue, or would ignore what it asks.
+/// Release 0.1.0 would not read the record of such a queue, or would ignore what it asks.
 std::optional<failure> too_new_for(const node_context& node, const queue_terms& terms) {
-  if (node.is_finalized())
+  if (node.has_version(cluster_version_0_2))
     return std::nullopt;
   if (terms.is_stream)
-    return needs_finalize("a stream");
+    return needs_version(cluster_version_0_2, "a stream");
   if (terms.priorities > 0 || terms.single_active)
-    return needs_finalize("a queue with priorities or a single active consumer");
+    return needs_version(cluster_version_0_2,
+                         "a queue with priorities or a single active consumer");
   if (terms.max_length || terms.max_bytes || terms.fail_for > milliseconds{0})
-    return needs_finalize("a queue with a length limit or x-waybill-fail-for");
+    return needs_version(cluster_version_0_2, "a queue with a length limit or x-waybill-fail-for");
   return std::nullopt;
 }
 
@@ -47,9 +48,9 @@ bool discards_backlog(const queue_record& queue, const group_view& of) {
 
 } // namespace
 
-/// A group that was set up before the cluster was finalized still lacks `fail_for`.
+/// A group that was set up below cluster version 10 still lacks `fail_for`.
 std::string applied_mark(const queue_record& queue, const node_context& node) {
-  return policy_digest(queue) + (node.is_finalized() ? "+" : "");
+  return policy_digest(queue) + (node.has_version(cluster_version_0_2) ? "+" : "");
 }
 
 // ---- Owners -------------------------------------------------------------------------------------
@@ -147,7 +148,7 @@ admin_call queue_desk::policy_call(const queue_record& queue) const {
   if (queue.terms.is_stream)
     return set_topic_call{queue.topic, {stream_retention_of(queue.terms)}};
   auto change = group_update_of(queue.terms, bridge_.node().bounds);
-  if (!bridge_.node().is_finalized() && !queue.terms.fail_for)
+  if (!bridge_.node().has_version(cluster_version_0_2) && !queue.terms.fail_for)
     change.fail_for.reset(); // `apply_policy` adds it later
   return set_group_call{queue.topic, queue.group, change};
 }

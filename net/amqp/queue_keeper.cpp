@@ -69,7 +69,8 @@ void queue_keeper::begin(const std::string& topic, charge& of) {
 
 void queue_keeper::tick() {
   const auto now = bridge_.on().now();
-  if (!std::exchange(was_finalized_, bridge_.node().is_finalized()) && was_finalized_)
+  if (!std::exchange(had_version_0_2_, bridge_.node().has_version(cluster_version_0_2)) &&
+      had_version_0_2_)
     for (const auto& [name, queue] : records_.view().queues())
       if (queue->stage == queue_stage::ready)
         look_at(queue->topic, now); // its group may have `fail_for` now

@@ -45,8 +45,8 @@ task<result<void>> vhost_handler::create(std::string name) {
     co_return catalog::out_of_step();
   const auto text = to_text(vhost_record{name, catalog::draw_id()});
   while (records_.view().find_vhost(name) == entity_id{}) {
-    if (!bridge_.node().is_finalized())
-      co_return needs_finalize("a virtual host");
+    if (!bridge_.node().has_version(cluster_version_0_2))
+      co_return needs_version(cluster_version_0_2, "a virtual host");
     if (records_.view().vhosts().size() >= amqp_vhosts_max)
       co_return too_many_in_cluster("virtual hosts", amqp_vhosts_max);
     const auto written = co_await records_.write(vhost_key(name), text);
@@ -151,8 +151,8 @@ task<> vhost_handler::await_applied(std::string vhost) {
 task<result<void>> vhost_handler::set_policy(policy_record what) {
   if (const auto why = check_policy(what))
     co_return failure{ec::bad_argument, why->words};
-  if (!bridge_.node().is_finalized())
-    co_return needs_finalize("a policy");
+  if (!bridge_.node().has_version(cluster_version_0_2))
+    co_return needs_version(cluster_version_0_2, "a policy");
   const auto known = co_await records_.catch_up();
   if (known != freshness::fresh)
     co_return catalog::out_of_step();

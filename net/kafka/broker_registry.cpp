@@ -186,7 +186,8 @@ bool broker_registry::needs_producer_ids() const {
 void broker_registry::start_update() {
   const auto* const entered = table_.find(self_.node);
   const bool is_current = entered && entered->has_unknown_replicas == !unknown_replicas_.empty();
-  if (updating_.is_running() || !recorded_ || !home_.node().context->is_finalized() ||
+  if (updating_.is_running() || !recorded_ ||
+      !home_.node().context->has_version(cluster_version_0_2) ||
       (recorded_->value == stored_ && is_current && !needs_producer_ids()))
     return;
   updating_ = update();

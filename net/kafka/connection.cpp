@@ -122,8 +122,8 @@ kj::Promise<void> connection::read_rest(std::size_t size) {
 bool connection::check_next(std::size_t size) {
   const auto& node = *on().node().context;
   const bool is_opening = next_.kind() == api_kind::opening;
-  if (!node.is_finalized()) {
-    log_refusal(needs_finalize("Kafka's protocol").detail);
+  if (!node.has_version(cluster_version_0_2)) {
+    log_refusal(needs_version(cluster_version_0_2, "Kafka's protocol").detail);
     return false;
   }
   if (size > node.bounds.kafka.request_bytes_max)

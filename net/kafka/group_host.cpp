@@ -67,7 +67,8 @@ error group_host::admit(const group_call& call, group_ptr& group) {
   if (call.group.size() > group_id_bytes_max || (call.group.empty() && call.what == join))
     return error::invalid_group_id;
   // A rebalance could not be recorded, and would stop the members that still work.
-  if (!node_.is_finalized() || (!node_.coordinator_up && (call.what == join || call.what == leave)))
+  if (!node_.has_version(cluster_version_0_2) ||
+      (!node_.coordinator_up && (call.what == join || call.what == leave)))
     return error::coordinator_not_available;
   if (call.what == join && call.member.from.id.empty() && owned_bytes_ > owned_bytes_max)
     return error::group_max_size_reached;

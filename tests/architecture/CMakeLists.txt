@@ -27,5 +27,8 @@ waybill_label(ratchet_self_test LABELS architecture)
 add_test(NAME awaits COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/awaits.py ${PROJECT_SOURCE_DIR})
 waybill_label(awaits LABELS architecture)
 
+waybill_program_test(version_gates LABELS architecture
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/version_gates.py ${PROJECT_SOURCE_DIR})
+
 waybill_program_test(lint_self_test
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py LABELS architecture)

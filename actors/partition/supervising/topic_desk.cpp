@@ -42,8 +42,8 @@ kafka_topic_options changed_kafka_options(kafka_topic_options now, const topic_u
 
 std::optional<failure> check_kafka_options(const kafka_topic_options& options,
                                            const node_context& node) {
-  if (options != kafka_topic_options{} && !node.is_finalized())
-    return needs_finalize("a topic with settings for Kafka's clients");
+  if (options != kafka_topic_options{} && !node.has_version(cluster_version_0_2))
+    return needs_version(cluster_version_0_2, "a topic with settings for Kafka's clients");
   if (options.partitioner > key_partitioner::murmur2)
     return failure{ec::bad_argument, "a topic's partitioner must be fnv1a or murmur2"};
   std::size_t bytes = 0;

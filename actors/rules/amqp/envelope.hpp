@@ -57,7 +57,7 @@ private:
 /// @param delay of an exchange that delays
 [[nodiscard]] message_spans spans_of(const properties& given, const queue_terms& in,
                                      milliseconds delay);
-/// Likewise, for a finalized cluster: a message with its queue's time to live is marked so.
+/// Likewise, from cluster version 10 on: a message with its queue's time to live is marked so.
 [[nodiscard]] message_spans spans_in_order(const properties& given, const queue_terms& in,
                                            milliseconds delay);
 /// The header `x-delay`, a number of any type or its text; 0: there is none.

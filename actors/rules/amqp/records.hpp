@@ -147,7 +147,7 @@ struct binding_record {
   entity_id source, destination;
   std::string routing_key{};
   std::string arguments{}; ///< a table
-  entity_id id{};          ///< higher for a later binding; 0: the previous release has made it
+  entity_id id{};          ///< higher for a later binding; 0: release 0.1.0 has made it
 };
 
 [[nodiscard]] std::string vhost_key(std::string_view name);

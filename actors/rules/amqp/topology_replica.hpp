@@ -68,7 +68,7 @@ public:
   /// The marker comes last, so that it never claims more than the disk has.
   [[nodiscard]] stored_lines take_unstored(std::size_t most);
 
-  /// What the coordinator lacks, bindings first: a node of the previous release refuses messages
+  /// What the coordinator lacks, bindings first: a node of release 0.1.0 refuses messages
   /// for an exchange that it lacks, but would drop those for a binding.
   /// @param covered the coordinator has all that this replica had then
   [[nodiscard]] record_changes write_backs(const coordinator_records& all, revision covered) const;

@@ -40,7 +40,7 @@ private:
 
 /// Calls block for at most the client's call timeout, and never throw. Only `read_log` needs one
 /// thread at a time. All @errors `not_allowed`: the grant `backup` is missing;
-/// `version_unsupported`: the cluster is not finalized; and those of any administrative call.
+/// `version_unsupported`: the cluster's version is below 10; and those of any administrative call.
 class cluster_source final : public shipping_source {
 public:
   /// @param cluster outlives this

@@ -53,7 +53,7 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
     made.words.push_back("--amqp.listen=" + loopback(made.amqp_port));
   if (p.kafka_base_port != 0 && !has_setting(with, "kafka.listen=")) {
     made.kafka_port = static_cast<std::uint16_t>(p.kafka_base_port + number);
-    // The previous release ignores this variable, but would refuse the option.
+    // Release 0.1.0 ignores this variable, but would refuse the option.
     made.variables.push_back("WAYBILLD_KAFKA_LISTEN=" + loopback(made.kafka_port));
   }
   if (!has_setting(with, "coordinator.secret"))
