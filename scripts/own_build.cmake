@@ -2,7 +2,7 @@
 # project that has it as a part of its own build reads nothing of this.
 option(WAYBILL_SANITIZE "Build with ASan and UBSan" OFF)
 option(WAYBILL_SANITIZE_THREADS "Build with ThreadSanitizer" OFF)
-option(WAYBILL_WERROR "Treat warnings as errors, as ./check does" OFF)
+option(WAYBILL_WERROR "Compile with -Werror" OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 # Backtraces and profiles name functions without debug information. Line tables cost a sixth of the
 # time for actors: -DCMAKE_CXX_FLAGS=-g1 adds them.
@@ -22,7 +22,7 @@ if(WAYBILL_CCACHE)
   # Another checkout of the same sources finds what this one has compiled: nothing compiled names
   # the folder that it was compiled in.
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
-      CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
+      CCACHE_SLOPPINESS=pch_defines,time_macros,locale CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
       CCACHE_NOHASHDIR=1 ${WAYBILL_CCACHE})
   add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fpch-preprocess>
                       "$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>"
@@ -35,16 +35,14 @@ if(WAYBILL_LLD)
   add_link_options(-fuse-ld=lld)
 endif()
 
-# ./quickstart and ./check share a build directory and differ in this option. It is in a response
-# file, so that changing it changes no command line and recompiles nothing.
-set(werror_file ${PROJECT_BINARY_DIR}/werror.options)
+# ./quickstart and ./check use the same flags, so that each finds what the other has put into the
+# compiler cache. Instead of -Werror, ./check reads the compiler's messages, which ccache replays.
+list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_CURRENT_LIST_DIR}/keep-warnings)
 if(WAYBILL_WERROR)
-  file(WRITE ${werror_file} "-Werror\n")
-else()
-  file(WRITE ${werror_file} "-Wno-error\n")
+  target_compile_options(waybill_options INTERFACE $<BUILD_INTERFACE:-Werror>)
 endif()
 target_compile_options(waybill_options INTERFACE
-  "$<BUILD_INTERFACE:-Wall;-Wextra;-Wshadow=local;-Woverloaded-virtual;@${werror_file}>"
+  "$<BUILD_INTERFACE:-Wall;-Wextra;-Wshadow=local;-Woverloaded-virtual>"
   $<BUILD_INTERFACE:-fdiagnostics-color=auto>)
 # From version 13 on, g++ suspects every function that takes a temporary and returns a reference.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)

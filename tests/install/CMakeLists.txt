@@ -20,3 +20,5 @@ waybill_program_test(manual
   LABELS install)
 add_test(NAME other_linux COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/other_linux_test.py)
 waybill_label(other_linux LABELS install)
+waybill_program_test(build_flags LABELS install
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/build_flags_test.py)

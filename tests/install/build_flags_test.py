@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""./quickstart and ./check share the compiler cache, and only ./check fails on a warning.
+
+Both scripts build a project of one line, with Waybill's presets and build settings.
+"""
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+CHECKOUT = Path(__file__).resolve().parents[2]
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(waybill LANGUAGES CXX)
+add_library(waybill_options INTERFACE)
+list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts)
+include(own_build)
+add_library(program OBJECT program.cpp)
+target_link_libraries(program PRIVATE waybill_options)
+foreach(name waybilld waybill quick_tests)
+  add_custom_target(${name})
+  add_dependencies(${name} program)
+endforeach()
+"""
+CLEAN, WARNS = "int main() {}\n", "int main() { int never_used; }\n"
+
+
+class BuildFlags(unittest.TestCase):
+    def setUp(self) -> None:
+        self.work = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.statistics = self.work / "ccache.log"
+
+    def checkout(self, name: str, source: str) -> Path:
+        root = self.work / name
+        shutil.copytree(CHECKOUT / "scripts", root / "scripts")
+        for file in ("check", "quickstart", "CMakePresets.json"):
+            shutil.copy(CHECKOUT / file, root)
+        (root / "CMakeLists.txt").write_text(PROJECT)
+        (root / "program.cpp").write_text(source)
+        return root
+
+    def call(self, *words: Path | str, language: str) -> subprocess.CompletedProcess[str]:
+        environment = os.environ | {"CCACHE_DIR": str(self.work / "cache"), "CCACHE_STATSLOG": str(self.statistics),
+                                    "LANG": language}
+        return subprocess.run([*words, "--no-install"], env=environment, text=True, timeout=240,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+
+    def quickstart_builds(self, root: Path) -> None:
+        """It gets as far as the cluster, for which this project has no programs."""
+        self.assertIn("== Start a cluster", self.call(root / "quickstart", "--once", language="C.UTF-8").stdout)
+
+    def check(self, root: Path) -> subprocess.CompletedProcess[str]:
+        return self.call(root / "check", "--build", language="POSIX")
+
+    def cache_results(self) -> list[str]:
+        results = {"cache_miss": "miss", "direct_cache_hit": "hit", "preprocessed_cache_hit": "hit"}
+        return [results[line] for line in self.statistics.read_text().splitlines() if line in results]
+
+    def test_check_in_another_checkout_compiles_nothing_that_quickstart_has(self) -> None:
+        self.quickstart_builds(self.checkout("first", CLEAN))
+        done = self.check(self.checkout("second", CLEAN))
+        self.assertEqual(done.returncode, 0, done.stdout)
+        self.assertEqual(self.cache_results(), ["miss", "hit"])
+
+    def test_a_warning_fails_check_until_it_is_fixed_whoever_has_compiled_it(self) -> None:
+        first, second = self.checkout("first", WARNS), self.checkout("second", WARNS)
+        self.quickstart_builds(first)
+        for root in (first, second, second):
+            done = self.check(root)
+            self.assertEqual(done.returncode, 1, done.stdout)
+            self.assertIn("never_used", done.stdout)
+        self.assertEqual(self.cache_results(), ["miss", "hit"])
+        (second / "program.cpp").write_text(CLEAN)
+        done = self.check(second)
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_an_error_fails_the_build_with_the_compilers_message(self) -> None:
+        done = self.check(self.checkout("first", "int main() { return undeclared; }\n"))
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("error: 'undeclared'", done.stdout)
+
+
+if __name__ == "__main__":
+    unittest.main()
