@@ -2,7 +2,6 @@
 #include "storage/data_directory.hpp"
 
 #include "storage/segments/synced_mark.hpp"
-#include "storage/store.hpp"
 
 #include <leveldb/env.h>
 #include <leveldb/status.h>
@@ -118,16 +117,17 @@ result<void> data_directory::read_format() {
   std::string text;
   if (const auto status = leveldb::ReadFileToString(&env, path_ + "/FORMAT", &text); !status.ok())
     return read_failure(status, path_ + "/FORMAT");
-  for (int version = 1; version <= newest_version(); ++version)
-    if (text == format_text(version)) {
-      version_ = version;
-      return {};
-    }
-  if (text == format_text(2) || text == format_text(3))
-    return failure{ec::version_unsupported,
-                   "the data directory " + path_ +
-                       " has format version 2 or later, which cannot be written through a custom "
-                       "leveldb::Env: start the node without one"};
+  for (int version = 1; version <= newest_format; ++version) {
+    if (text != format_text(version))
+      continue;
+    if (version > newest_version())
+      return failure{ec::version_unsupported,
+                     "the data directory " + path_ +
+                         " has format version 2 or later, which cannot be written through a custom "
+                         "leveldb::Env: start the node without one"};
+    version_ = version;
+    return {};
+  }
   if (text.starts_with(format_begins))
     return failure{ec::version_unsupported,
                    "the data directory " + path_ + " has the format '" +
@@ -147,22 +147,23 @@ result<void> data_directory::sync_names() const {
   return levels_.sync_directory(".");
 }
 
-result<void> data_directory::write_format() {
+result<void> data_directory::write_format(int version_if_new) {
   // An earlier start may have ended before it synced the name.
   if (version_ >= std::min(2, newest_version()))
     return levels_.sync_directory(path_);
   if (levels_.disk())
     if (auto made = synced_mark::create(levels_, journal(), 0); !made)
       return made.error();
-  return write_version(has_format() ? 2 : newest_version());
+  return write_version(has_format() ? 2 : std::min(version_if_new, newest_version()));
 }
 
-result<void> data_directory::raise_format() {
+result<void> data_directory::raise_format_to(int version) {
   if (sync_failed_)
     return *sync_failed_;
-  if (version_ == newest_version())
+  const auto possible = std::min(version, newest_version());
+  if (version_ >= possible)
     return {};
-  auto written = write_version(newest_version());
+  auto written = write_version(possible);
   if (!written && written.error().code == ec::storage_failed)
     sync_failed_ = written.error();
   return written;

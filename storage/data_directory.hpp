@@ -5,6 +5,7 @@
 
 #include "storage/level.hpp"
 #include "storage/model/error.hpp"
+#include "storage/store.hpp"
 
 #include <atomic>
 #include <memory>
@@ -35,13 +36,13 @@ public:
   [[nodiscard]] bool has_format() const { return version_ != 0; }
   /// @errors `bad_argument`: the directory has `restore_marker`
   [[nodiscard]] result<void> check_restore_finished() const;
-  /// Of the format: 1 to 3; 0 before it is written. Any thread.
+  /// Of the format: 1 to `newest_format`; 0 before it is written. Any thread.
   [[nodiscard]] int version() const { return version_; }
-  /// Gives a new directory the newest version that the Env can hold, and one of version 1 version
-  /// 2, with the files that these need. Others keep their files. @errors `storage_failed`
-  [[nodiscard]] result<void> write_format();
-  /// See `store::raise_format`. @pre `write_format` has succeeded
-  [[nodiscard]] result<void> raise_format();
+  /// Gives a new directory `version_if_new`, as far as the Env can hold it, and one of version 1
+  /// version 2, with the files that these need. Others keep their files. @errors `storage_failed`
+  [[nodiscard]] result<void> write_format(int version_if_new = newest_format);
+  /// See `store::raise_format_to`. @pre `write_format` has succeeded
+  [[nodiscard]] result<void> raise_format_to(int version);
 
 private:
   data_directory(const level_context& levels, std::string path);
@@ -50,7 +51,7 @@ private:
   [[nodiscard]] result<void> read_format();
   [[nodiscard]] result<void> sync_names() const;
   [[nodiscard]] result<void> write_version(int version);
-  [[nodiscard]] int newest_version() const { return levels_.disk() ? 3 : 1; }
+  [[nodiscard]] int newest_version() const { return levels_.disk() ? newest_format : 1; }
 
   const level_context& levels_;
   std::string path_;

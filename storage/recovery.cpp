@@ -96,7 +96,8 @@ result<void> recovery::open_state() {
   if (!state_.copies.empty() || !state_.generations.empty() || !state_.promised.empty())
     return failure{ec::damaged, "the data directory " + store_.options_.directory.string() +
                                     " is in use but has no FORMAT file"};
-  return directory.write_format();
+  return directory.write_format(store_.options_.is_restoring ? oldest_restored_format
+                                                             : newest_format);
 }
 
 result<void> recovery::read_mark() {

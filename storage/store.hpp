@@ -56,9 +56,14 @@ struct store_options {
   /// Takes a line for people about recovery's work (a cut tail, a finished destruction). May be
   /// null.
   std::function<void(const std::string&)> log;
-  /// Opens a directory that has `restore_marker`: for the program that is writing it.
+  /// Opens a directory that has `restore_marker`: for the program that is writing it. A new one
+  /// starts at `oldest_restored_format`, and that program raises it to its source's.
   bool is_restoring = false;
 };
+
+/// Versions of a data directory's format: docs/internals/format.md.
+inline constexpr int newest_format = 4;
+inline constexpr int oldest_restored_format = 3;
 
 /// While a data directory has a file of this name, some of its partitions are incomplete, and no
 /// node may serve it. The file's text says what to do.
@@ -309,11 +314,16 @@ public:
   [[nodiscard]] virtual store_statistics statistics() const = 0;
   /// `statistics` without `table_bytes`, which takes a walk over all partitions.
   [[nodiscard]] virtual store_statistics counters() const { return statistics(); }
-  /// Of the directory. The previous release opens 1 and 2; a new directory has 3.
-  [[nodiscard]] virtual int format_version() const { return 3; }
-  /// Changes the directory to the newest format that its Env can hold; synced. One thread.
+  /// Of the directory. Opening keeps it, but for version 1, which becomes 2.
+  [[nodiscard]] virtual int format_version() const { return newest_format; }
+  /// Raises the directory's format to `version`, or as far as its Env can hold; never lowers it.
+  /// Synced. One thread.
   /// @errors `disk_full`: it may be repeated; `storage_failed`: every later call answers the same
-  [[nodiscard]] virtual result<void> raise_format() { return {}; }
+  [[nodiscard]] virtual result<void> raise_format_to(int version) {
+    (void)version;
+    return {};
+  }
+  [[nodiscard]] virtual result<void> raise_format() { return raise_format_to(newest_format); }
   /// Bytes free on the directory's file system.
   [[nodiscard]] virtual result<std::uint64_t> disk_free() const = 0;
   /// The free bytes below which the store refuses entries with messages or dead letters. The rest

@@ -121,7 +121,9 @@ public:
   store_statistics statistics() const override;
   store_statistics counters() const override;
   int format_version() const override { return directory_->version(); }
-  result<void> raise_format() override { return directory_->raise_format(); }
+  result<void> raise_format_to(int version) override {
+    return directory_->raise_format_to(version);
+  }
   result<std::uint64_t> disk_free() const override;
   std::uint64_t reserved_bytes() const override;
   bool is_in_memory() const override;

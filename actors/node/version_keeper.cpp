@@ -154,26 +154,32 @@ private:
 
   /// The format comes first: nothing new is stored in a directory that the old release would open.
   void follow(const version_record& record) {
-    if (std::max(record.version, record.target) < newest_cluster_version)
-      return;
-    format_ = node_->data->raise_format();
-    if (format_ && record.version >= newest_cluster_version) {
-      node_->cluster_version = newest_cluster_version;
+    const auto version = std::min(record.version, newest_cluster_version);
+    raise_format_for(version);
+    if (format_ && !node_->has_version(version)) {
+      node_->cluster_version = version;
       node_->is_bootstrapping = false;
     }
+    if (record.target > version)
+      raise_format_for(record.target);
+  }
+
+  void raise_format_for(std::uint32_t version) {
+    format_ = node_->data->raise_format_to(static_cast<int>(format_for_version(version)));
   }
 
   /// A node decides this once: later, an emptied coordinator would make an old cluster look new.
   void decide_if_new() {
-    if (is_new_ || std::exchange(is_surveying_, true))
+    if (initial_version_ || std::exchange(is_surveying_, true))
       return;
     list_replicas([this](const result<node_names>& found) {
       is_surveying_ = false;
       const auto age = found && running_ ? age_of_cluster(running(), *found) : cluster_age::unknown;
       if (age == cluster_age::unknown)
         return;
-      is_new_ = age == cluster_age::created;
-      if (!is_new_)
+      if (age == cluster_age::created)
+        initial_version_ = initial_version(running());
+      else
         node_->is_bootstrapping = false;
       step();
     });
@@ -233,11 +239,13 @@ private:
   /// Neither number ever falls, so the higher of this node's and the coordinator's counts.
   void write(const version_record& record) {
     auto wanted = record;
-    const bool is_ready = !requests_.empty() && nodes_that_can_go_back(running()).empty();
-    if (has_newest_version() || is_ready || is_new_)
-      wanted.version = std::max(wanted.version, newest_cluster_version);
-    else if (!requests_.empty())
-      wanted.target = std::max(wanted.target, newest_cluster_version);
+    wanted.version = std::max(wanted.version, node_->cluster_version.load());
+    if (node_->is_bootstrapping && initial_version_)
+      wanted.version = std::max(wanted.version, *initial_version_);
+    if (!requests_.empty()) {
+      auto& raised = nodes_that_can_go_back(running()).empty() ? wanted.version : wanted.target;
+      raised = std::max(raised, newest_cluster_version);
+    }
     if (wanted == record || is_writing_ || (!node_->cluster.is_clustered && !has_room()))
       return;
     is_writing_ = true;
@@ -257,7 +265,7 @@ private:
   std::string saved_;                       ///< in the node's store
   result<void> format_;                     ///< of the last attempt to raise it
   std::vector<finalize_request> requests_;
-  bool is_new_ = false; ///< the cluster was created with this release
+  std::optional<std::uint32_t> initial_version_; ///< none: the cluster is not known to be new
   bool is_surveying_ = false;
   bool is_writing_ = false;
 };
@@ -293,12 +301,12 @@ result<void> load_cluster_version(node_context& node) {
     return record.error();
   // A single node is its own cluster. Under an Env of its own its format never changes.
   const auto format = static_cast<std::uint32_t>(node.data->format_version());
-  const bool is_new =
-      format == 1 ? !*stored && node.data->recovered().empty() : is_newest_format(format);
-  node.cluster_version = !node.cluster.is_clustered && is_new
-                             ? newest_cluster_version
-                             : std::min(record->version, newest_cluster_version);
-  node.is_bootstrapping = node.cluster.is_clustered && is_new && !*stored;
+  const bool is_unmarked = format == 1 && (*stored || !node.data->recovered().empty());
+  const auto of_format = is_unmarked ? oldest_cluster_version : version_for_format(format);
+  const auto of_record = std::min(record->version, newest_cluster_version);
+  node.cluster_version = node.cluster.is_clustered ? of_record : std::max(of_record, of_format);
+  // Release 0.1.0 has stored no version, so its directories are known by their format.
+  node.is_bootstrapping = node.cluster.is_clustered && !*stored && of_format > cluster_version_0_1;
   return {};
 }
 

@@ -14,10 +14,11 @@ namespace waybill {
 /// never on the newest, which would turn it off again during the next upgrade.
 inline constexpr std::uint32_t cluster_version_0_1 = 9;
 inline constexpr std::uint32_t cluster_version_0_2 = 10;
+inline constexpr std::uint32_t cluster_version_0_3 = 11;
 
 /// Also that of a cluster that has no record of its version.
 inline constexpr std::uint32_t oldest_cluster_version = cluster_version_0_1;
-inline constexpr std::uint32_t newest_cluster_version = cluster_version_0_2;
+inline constexpr std::uint32_t newest_cluster_version = cluster_version_0_3;
 
 /// The refusal of a feature in a cluster whose version is below `version`.
 [[nodiscard]] inline failure needs_version(std::uint32_t version, std::string_view feature) {

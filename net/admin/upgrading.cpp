@@ -1,8 +1,6 @@
 // The steps of `waybill cluster finalize`.
 #include "net/admin/upgrading.hpp"
 
-#include "actors/rules/cluster_version.hpp"
-
 #include <algorithm>
 
 namespace waybill::admin {
@@ -32,13 +30,27 @@ std::uint32_t cluster_version_of(const std::vector<node_info>& nodes) {
   return version;
 }
 
+versions_by_node running_versions(const std::vector<node_info>& nodes) {
+  versions_by_node running;
+  for (const auto& each : nodes)
+    if (each.cluster_version != 0)
+      running[each.name] = {each.cluster_version, version_for_release(each.release), each.format};
+  return running;
+}
+
 json finalize_cluster(admin_api& cluster, const finalize_options& options,
                       const audit_hooks& hooks) {
   cluster.check_finalize(); // before an audit that may take long
-  const auto was = cluster_version_of(cluster.list_nodes());
+  const auto nodes = cluster.list_nodes();
+  const auto was = cluster_version_of(nodes);
+  const auto running = running_versions(nodes);
+  const auto target = upgrade_target(running);
   finalized_cluster outcome{was, was, options.dry_run};
-  if (was >= newest_cluster_version)
+  if (was >= target)
     return json_of(outcome);
+  // A node of an older release has checked only for its own version.
+  if (auto obstacle = finalize_obstacle(running, {}))
+    throw client_error{*std::move(obstacle)};
   const auto verdict =
       run_audit(cluster, plan_audit(cluster, {"", audit_depth::every_replica}), hooks);
   if (!verdict.is_proved())
@@ -47,7 +59,7 @@ json finalize_cluster(admin_api& cluster, const finalize_options& options,
   outcome.audit = &verdict;
   if (!options.dry_run) {
     cluster.finalize();
-    outcome.cluster_version = newest_cluster_version;
+    outcome.cluster_version = target;
   }
   return json_of(outcome);
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """The services of compose.yaml, started with that file's settings, form a cluster. It serves a client on the host,
-which cannot resolve the nodes' names. With --previous, the third node runs release 0.1.0."""
+which cannot resolve the nodes' names. With --previous, the third node runs an earlier release."""
 import dataclasses
 import json
 from pathlib import Path
@@ -24,7 +24,7 @@ def spec_of(engine: Engine, name: str, service: dict[str, Any]) -> Spec:
 
 
 def of_previous_release(spec: Spec, previous: Path) -> Spec:
-    """That release reads no environment, and tells others the addresses that it listens at."""
+    """Release 0.1.0 reads no environment, and tells others the addresses that it listens at."""
     image = dataclasses.replace(spec.image, entrypoint=["/previous/waybilld/waybilld"],
                                 mounts={**spec.image.mounts, "/previous": previous})
     return dataclasses.replace(spec, image=image, arguments=[
@@ -72,7 +72,7 @@ def test(engine: Engine) -> None:
     must("every message arrives", sorted(consumed.split()) == sorted(lines.split()), consumed)
     check_addresses(first, services, current)
     must("the log has the published AMQP port", "amqp://127.0.0.1:5673" in nodes["waybill-2"].log())
-    if not engine.options.previous:  # Kafka's protocol needs a finalized cluster
+    if not engine.options.previous:  # Kafka's protocol needs cluster version 10
         published = {port.removesuffix(":9092") for name in current for port in services[name]["ports"] if port.endswith(":9092")}
         until("Kafka's clients are told the published ports", lambda: kafka_brokers(first.address) == published)
 

@@ -186,7 +186,7 @@ def main(about: str | None, test: Callable[[Engine], None]) -> None:
                         help="a folder with the roots `waybill` and `zookeeper` of built images; by default "
                              "they are imitated with this machine's /usr")
     parser.add_argument("--previous", type=lambda text: Path(text).resolve(),
-                        help="the apps folder of release 0.1.0, for a mixed cluster")
+                        help="the apps folder of an earlier release, for a mixed cluster")
     options = parser.parse_args()
     if WORK not in os.environ:
         if os.geteuid() != 0:

@@ -264,7 +264,7 @@ def read_journal(root, state, first_of, begun):
     if any(each.state == BEGUN and each.in_segments for each in state["g"].values()):
         synced = max(synced, begun)
     version = (root / "FORMAT").read_text()
-    if version in ("waybill data directory, version 2\n", "waybill data directory, version 3\n"):
+    if version in [f"waybill data directory, version {number}\n" for number in (2, 3, 4)]:
         try:
             synced = max(synced, segments.read_synced(root / "journal" / "SYNCED"))
         except ValueError as why:

@@ -68,10 +68,10 @@ add_executable(waybill-bulk bulk.cpp) # slow_line's
 target_link_libraries(waybill-bulk PRIVATE waybill_client CLI11::CLI11)
 foreach(subject IN ITEMS command_line administration alarms bench service compressed
                          cluster_command cut_log cut_table rolling_restart partition_away operations ends
-                         restored streams trace waiting adopt backlog full_disk lost journal_end first_format finalize
+                         restored streams trace waiting adopt backlog full_disk lost journal_end first_format
   metrics
   daily_use
-  finalize_steps racks definitions
+  restored_version racks definitions
   browse amqp_command
   copy plain_answers
   chains closed_node closed_cluster upgrade slow_line
@@ -79,6 +79,16 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
   add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
            --bin ${PROJECT_BINARY_DIR}/apps)
   waybill_label(${subject} LABELS system)
+endforeach()
+
+foreach(subject IN ITEMS finalize finalize_steps)
+  foreach(release IN ITEMS 0.1.0 0.2.0)
+    waybill_program_test(${subject}_from_${release}
+      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
+              --release ${release}
+      PROGRAMS waybill waybilld
+      LABELS system)
+  endforeach()
 endforeach()
 
 add_library(waybill-kill-at-step MODULE kill_at_step.cpp)

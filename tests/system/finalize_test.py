@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Data of format version 2 opens whole and keeps that version until `waybill cluster finalize`, which runs under
-traffic on every protocol. The cluster's version survives a ZooKeeper that loses its data.
+"""Data of an earlier release opens whole, and keeps its version and its features until `waybill cluster finalize`,
+which runs under traffic on every protocol. The cluster's version survives a ZooKeeper that loses its data.
 
 With --previous, the three nodes first go from that build to this one, back, and up again, one at a time.
 
-Example: tests/system/finalize_test.py --bin build/release/apps --previous ../waybill-0.1.0/build/release/apps
+Example: tests/system/finalize_test.py --bin build/release/apps --previous ../waybill-0.2.0/build/release/apps
 """
 import argparse
 import concurrent.futures
@@ -23,12 +23,13 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 import protocol_traffic  # noqa: E402
 import rolling_restart_test as traffic  # noqa: E402
+from release_samples import (CURRENT, RELEASES, Release, check_sample, consume_sample, format_of, listeners_of,  # noqa: E402
+                             release_of, single_node, versions)
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster_up import Cluster  # noqa: E402
 from support.kafka_brokers import produce, take_and_commit  # noqa: E402
 
-SAMPLES = programs.READER.parent / "samples"
 NODES = traffic.NODES
 Clients = list[traffic.Producer | protocol_traffic.Client]
 # `cluster up` starts one program for all nodes. This one runs the build that is linked beside the node's directory.
@@ -36,69 +37,43 @@ Clients = list[traffic.Producer | protocol_traffic.Client]
 CHOOSER = '#!/bin/sh\nexport WAYBILLD_NODE_UPGRADE_ALARM_AFTER=1s\nexec "${2#--node.data-dir=}.build" "$@"\n'
 
 
-def format_of(data: pathlib.Path) -> int:
-    return int((data / "FORMAT").read_text().split()[-1])
+def upgrade_single_node(binaries: pathlib.Path, previous: pathlib.Path | None, release: Release, work: pathlib.Path) -> None:
+    data = shutil.copytree(release.sample("single") / "node", work / "single")
+    for build in (binaries, previous) if previous else ():
+        with single_node(build, data) as (node, at):
+            check_sample(at, release, "single")
+    with single_node(binaries, data, "--node.upgrade-alarm-after=1s") as (node, at):
+        cli = at.cli
 
+        def is_reminded() -> bool:
+            return "upgrade-unfinished" in cli.try_call("alarms")[1]
 
-def versions(cli: programs.CommandLine) -> list[tuple[int, int]]:
-    """@returns the cluster's version and the directory's format, as each node announces them"""
-    return [(each["cluster_version"], each["format"]) for each in cli.objects("node", "list")]
-
-
-def check_sample(cli: programs.CommandLine, sample: str, amqp: str) -> None:
-    """Its receipts, group and dead letter are there, and its binding routes."""
-    cli.call("verify", "--file", SAMPLES / sample / "receipts.txt")
-    status, books = cli.audit()
-    billing = books["orders", 0]["groups"][0]
-    must("the group is where it was", status == 0 and (billing["acked"], billing["dead"], billing["ready"]) == (4, 1, 5), books)
-    must("its dead letter is there", "orders/0/4" in cli.call("dlq", "list", "orders", "--group", "billing"))
-    with pika.BlockingConnection(pika.URLParameters(f"amqp://{amqp}")) as connection:
-        channel = connection.channel()
-        channel.confirm_delivery()
-        channel.basic_publish("events", "user.created", "hello", mandatory=True)
-    must("the binding routes", cli.audit()[1]["mail", 0]["confirmed"] == books["mail", 0]["confirmed"] + 1)
-
-
-def single_node(binaries: pathlib.Path, previous: pathlib.Path | None, work: pathlib.Path) -> None:
-    data = shutil.copytree(SAMPLES / "single-2" / "node", work / "single")
-    port, amqp = programs.free_port(), f"127.0.0.1:{programs.free_port()}"
-    cli = programs.CommandLine(binaries, port)
-
-    def node_of(build: pathlib.Path) -> programs.Node:
-        flags = ["--node.upgrade-alarm-after=1s"] if build == binaries else []
-        return programs.Node(build, data, port, work / "single.log", "--storage.disk-free-min=0", f"--amqp.listen={amqp}", *flags)
-
-    def is_reminded() -> bool:
-        return "upgrade-unfinished" in cli.try_call("alarms")[1]
-
-    with contextlib.ExitStack() as stack:
-        for build in (binaries, previous, binaries) if previous else (binaries,):
-            stack.close()
-            node = node_of(build)
-            stack.callback(node.kill_if_alive)
-            node.start()
-            check_sample(cli, "single-2", amqp)
+        check_sample(at, release, "single")
         cli.call("cluster", "finalize", "--dry-run")
-        must("nothing has changed yet", versions(cli) == [(9, 2)] and format_of(data) == 2, versions(cli))
-        must("`node list` names the next step", "waybill cluster finalize" in cli.call("node", "list"))
+        must("nothing has changed yet", versions(cli) == [release.versions] and format_of(data) == release.format, versions(cli))
+        listed = cli.call("node", "list")
+        must("`node list` names the next step", "waybill cluster finalize" in listed and "downgraded" not in listed, listed)
         until("an alarm reminds of it", is_reminded)
         done = cli.objects("cluster", "finalize")[0]
         until("the alarm clears", lambda: not is_reminded())
-        must("it has audited, and raised the version", (done["was"], done["cluster_version"]) == (9, 10) and done["audit"], done)
+        must("it has audited, and raised the version",
+             (done["was"], done["cluster_version"]) == (release.cluster_version, CURRENT.cluster_version) and done["audit"], done)
         node.kill()
         node.start()
-        must("that is kept", versions(cli) == [(10, 3)] and format_of(data) == 3, versions(cli))
+        must("that is kept", versions(cli) == [CURRENT.versions] and format_of(data) == CURRENT.format, versions(cli))
         must("it may be repeated", "already" in cli.call("cluster", "finalize"))
-        check_sample(cli, "single-2", amqp)
+        check_sample(at, release, "single")
+        consume_sample(at, release)
         node.stop()
     if previous:
-        status, said = programs.try_run(*node_of(previous).command)
-        must("the previous release refuses the directory", status != 0 and "version 3" in said, said)
+        status, said = programs.try_run(previous / "waybilld" / "waybilld", f"--node.data-dir={data}", "--http.listen=",
+                                        f"--net.listen=127.0.0.1:{programs.free_port()}")
+        must("the previous release refuses the directory", status != 0 and f"version {CURRENT.format}" in said, said)
     status, _, faults = programs.read_directory(data)
     must("the second reader finds no fault", status == 0, faults)
     with programs.a_node(binaries, "new") as (fresh, _):
-        must("a new directory has the newest version", versions(fresh) == [(10, 3)], versions(fresh))
-    say("a single node: version 9 and format 2 until finalize, then 10 and 3")
+        must("a new directory has the newest version", versions(fresh) == [CURRENT.versions], versions(fresh))
+    say(f"a single node: version and format {release.versions} until finalize, then {CURRENT.versions}")
 
 
 def choose_build(cluster: Cluster, node: str, build: pathlib.Path) -> None:
@@ -107,8 +82,8 @@ def choose_build(cluster: Cluster, node: str, build: pathlib.Path) -> None:
     link.symlink_to((build / "waybilld" / "waybilld").resolve())
 
 
-def start_sample(cluster: Cluster, build: pathlib.Path, *words: str) -> None:
-    sample, directory = SAMPLES / "cluster-2", cluster.directory
+def start_sample(cluster: Cluster, release: Release, build: pathlib.Path, *words: str) -> None:
+    sample, directory = release.sample("cluster"), cluster.directory
     shutil.copytree(sample / "zookeeper", directory / "zookeeper" / "data")
     pathlib.Path(shutil.copy(sample / "zookeeper.secret", directory)).chmod(0o600)
     for node in NODES:
@@ -171,11 +146,12 @@ def check_mixed(cluster: Cluster) -> None:
         for path in ("overview", f"topics/{traffic.TOPIC}/groups", f"topics/{traffic.TOPIC}/messages", "messages/orders/0/4",
                      "topics/orders/groups/billing/dead-letters"):
             get(path)
-    status, said = cluster.cli.try_call("cluster", "finalize")
-    must("an older node stops finalize", status == 1 and "older" in said, said)
+    for server in cluster.servers:
+        status, said = cluster.cli.try_call("--server", server, "cluster", "finalize")
+        must("an older node stops finalize, whichever node is asked", status == 1 and "older" in said, said)
 
 
-def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -> None:
+def roll(cluster: Cluster, clients: Clients, release: Release, build: pathlib.Path, kills: bool) -> None:
     for node in NODES:
         choose_build(cluster, node, build)
         for action in ("kill",) if kills else ("stop", "start"):
@@ -184,7 +160,7 @@ def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -
         cluster.running(node)
         await_whole(cluster)
         cluster.cli.call("audit", "--deep")
-        check_sample(cluster.cli, "cluster-2", cluster.amqp[int(node) - 1])
+        check_sample(listeners_of(cluster, node), release, "cluster")
         if len({(cluster.directory / f"node-{each}.build").resolve() for each in NODES}) > 1:
             check_mixed(cluster)
     for log in cluster.directory.glob("node-*.log"):
@@ -193,40 +169,42 @@ def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -
     say(f"all nodes run {build}")
 
 
-def finalize(cluster: Cluster, clients: Clients) -> None:
+def finalize(cluster: Cluster, clients: Clients, release: Release) -> None:
     cli, directories = cluster.cli, [cluster.directory / f"node-{node}" for node in NODES]
-    until("Kafka's clients are refused, and the log says why",
-          lambda: programs.try_run("kcat", "-b", cluster.kafka[0], "-L", "-m", "1")[0] != 0
-          and "Kafka's protocol" in (cluster.directory / "node-1.log").read_text())
+    if not release.has_kafka:
+        until("Kafka's clients are refused, and the log says why",
+              lambda: programs.try_run("kcat", "-b", cluster.kafka[0], "-L", "-m", "1")[0] != 0
+              and "Kafka's protocol" in (cluster.directory / "node-1.log").read_text())
     cluster.do("stop", "3")
     status, said = cli.try_call("cluster", "finalize")
     must("an absent node stops it by name", status == 1 and "node 3 has replicas" in said.lower(), said)
     cluster.do("start", "3")
     await_whole(cluster)
-    must("no node was marked", versions(cli) == [(9, 2)] * 3 and {*map(format_of, directories)} == {2}, versions(cli))
+    must("no node was marked", versions(cli) == [release.versions] * 3 and {*map(format_of, directories)} == {release.format},
+         versions(cli))
     until("the preferred leaders lead again", lambda: all(
         each["state"] == "leading" and each["leader"] == each["replicas"][0] for each in cli.objects("partition", "list")))
     epochs = [each["epoch"] for each in cli.objects("partition", "list")]
     until("the console offers it", lambda: awaiting_finalize(cluster) == [True] * 3)
     cli.call("cluster", "finalize")
-    must("every directory has the new format", {*map(format_of, directories)} == {3})
-    until("every node has the new version", lambda: versions(cli) == [(10, 3)] * 3)
+    must("every directory has the new format", {*map(format_of, directories)} == {CURRENT.format})
+    until("every node has the new version", lambda: versions(cli) == [CURRENT.versions] * 3)
     until("the console no longer offers it", lambda: awaiting_finalize(cluster) == [False] * 3)
     await_confirms(clients)
     must("no leader has changed", epochs == [each["epoch"] for each in cli.objects("partition", "list")])
-    check_sample(cli, "cluster-2", cluster.amqp[0])
+    check_sample(listeners_of(cluster), release, "cluster")
     say("finalized under traffic")
 
 
 def a_kafka_group_outlives_a_rolling_restart(cluster: Cluster) -> None:
     address = ",".join(cluster.kafka)
-    produce(address, "clicks", ["0", *NODES])
-    take_and_commit(address, "night shift", "clicks")
+    produce(address, "views", ["0", *NODES])
+    take_and_commit(address, "day shift", "views")
     for node in NODES:
         for action in "stop", "start":
             cluster.do(action, node)
         await_whole(cluster)
-        found = take_and_commit(address, "night shift", "clicks")
+        found = take_and_commit(address, "day shift", "views")
         must("it continues at its commit", found == (int(node), node), found)
     say("Kafka's clients are served, and keep their position through a rolling restart")
 
@@ -239,20 +217,25 @@ def version_is_written_back(cluster: Cluster) -> None:
         lost.mkdir()
     cluster.do("start", "zookeeper")
     logs = cluster.directory / "zookeeper" / "data" / "version-2"
-    until("the version is written back",
-          lambda: any(b'"version":10' in each.read_bytes()[:1 << 20] for each in logs.glob("log.*")))
+    record = f'"version":{CURRENT.cluster_version}}}'.encode()
+    until("the version is written back", lambda: any(record in each.read_bytes()[:1 << 20] for each in logs.glob("log.*")))
     cluster.do("start", "3")
-    until("every node has the new version", lambda: versions(cluster.cli) == [(10, 3)] * 3)
+    until("every node has the new version", lambda: versions(cluster.cli) == [CURRENT.versions] * 3)
     say("the version outlives ZooKeeper's data")
 
 
-def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | None, stack: contextlib.ExitStack) -> None:
+def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | None, release: Release,
+            stack: contextlib.ExitStack) -> None:
     cli, work = cluster.cli, cluster.directory.parent
-    start_sample(cluster, previous or binaries)
+    start_sample(cluster, release, previous or binaries)
     await_whole(cluster)
     if not previous:
         lone_node_routes_nothing(cluster)
-    check_sample(cli, "cluster-2", cluster.amqp[0])
+    elif release.has_kafka:
+        said = cli.call("cluster", "finalize") + cli.call("node", "list")
+        must("the new command finds nothing to do before a node is upgraded",
+             f"already finalized (cluster version {release.cluster_version})" in said and "not finalized" not in said, said)
+    check_sample(listeners_of(cluster), release, "cluster")
     cli.call("topic", "create", traffic.TOPIC, "--partitions", "3")
     older = types.SimpleNamespace(cli=programs.CommandLine(previous or binaries, 1))
     older.cli.environment = cli.environment
@@ -261,13 +244,15 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     for process in [each.process for each in producers] + [each.process for each in consumers]:
         stack.callback(process.kill)
     other_protocols = protocol_traffic.Traffic(cluster, stack)
+    if release.has_kafka:
+        other_protocols.add_kafka(cluster, stack)
     clients: Clients = [*producers, *other_protocols.clients]
     await_confirms(clients)
     if previous:
         for build, kills in ((binaries, False), (previous, True), (binaries, True)):
-            roll(cluster, clients, build, kills)
-    finalize(cluster, clients)
-    say(f"{other_protocols.end(work)} messages over AMQP and HTTP meanwhile: each confirmed and consumed")
+            roll(cluster, clients, release, build, kills)
+    finalize(cluster, clients, release)
+    say(f"{other_protocols.end(work)} messages over the other protocols meanwhile: each confirmed and consumed")
     for producer in producers:
         producer.end()
         cli.call("verify", "--file", producer.receipts, "--quiet")
@@ -277,6 +262,7 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     stored = json.loads(cli.call("audit", traffic.TOPIC, "--deep", "--json").splitlines()[-1])["confirmed"]
     must("every line is stored once", stored == len(lines), (stored, len(lines)))
     say(f"{len(lines)} lines meanwhile: each confirmed, stored once, proved and consumed")
+    consume_sample(listeners_of(cluster), release)
     a_kafka_group_outlives_a_rolling_restart(cluster)
     version_is_written_back(cluster)
 
@@ -284,14 +270,17 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
-    parser.add_argument("--previous", type=pathlib.Path, help="the apps folder of a build of the previous release")
+    start = parser.add_mutually_exclusive_group(required=True)
+    start.add_argument("--release", choices=RELEASES, help="the release whose samples are upgraded")
+    start.add_argument("--previous", type=pathlib.Path, help="the apps folder of a build of such a release")
     options = parser.parse_args()
+    release = release_of(options.previous) if options.previous else RELEASES[options.release]
     with tempfile.TemporaryDirectory(prefix="waybill-finalize-") as directory, contextlib.ExitStack() as stack:
         work = pathlib.Path(directory)
-        single_node(options.bin, options.previous, work)
+        upgrade_single_node(options.bin, options.previous, release, work)
         cluster = Cluster(options.bin, work / "cluster")
         stack.callback(cluster.end_if_alive, signal.SIGTERM)
-        upgrade(cluster, options.bin, options.previous, stack)
+        upgrade(cluster, options.bin, options.previous, release, stack)
 
 
 if __name__ == "__main__":

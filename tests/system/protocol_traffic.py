@@ -1,4 +1,5 @@
-"""A publisher and a consumer for AMQP and for HTTP. Each runs in a thread, and turns to the next node after an error."""
+"""A publisher and a consumer for AMQP, HTTP and Kafka's protocol.
+Each runs in a thread, and turns to the next node after an error."""
 import contextlib
 import http.client
 import itertools
@@ -7,12 +8,14 @@ import pathlib
 import threading
 from typing import Any, Callable
 
+import confluent_kafka  # type: ignore[import]
 import pika  # type: ignore[import]
 
+from support import kafka_brokers
 from support.checks import must, until
 from support.cluster_up import Cluster
 
-QUEUE, EXCHANGE, TOPIC = "amqp-jobs", "amqp-work", "http-jobs"
+QUEUE, EXCHANGE, TOPIC, KAFKA_TOPIC = "amqp-jobs", "amqp-work", "http-jobs", "kafka-jobs"
 PAUSE = 0.02  # seconds between two messages, and before the next node is tried
 
 
@@ -86,6 +89,31 @@ def consume_http(client: Client, address: str) -> None:
         post(address, "groups/workers/ack", "\n".join(each["lease"] for each in messages))
 
 
+def publish_kafka(client: Client, address: str) -> None:
+    """The library retries by itself, so every record must be confirmed in the end."""
+    def report(error: Any, record: Any) -> None:
+        if error:
+            raise confluent_kafka.KafkaException(error)
+        client.bodies.append(record.value().decode())
+
+    producer = confluent_kafka.Producer({"bootstrap.servers": address, "enable.idempotence": True, "log_level": 0})
+    while not client.is_ending.wait(PAUSE):
+        producer.produce(KAFKA_TOPIC, f"kafka {len(client.bodies)}", on_delivery=report)
+        producer.flush()
+
+
+def consume_kafka(client: Client, address: str) -> None:
+    options = {"enable.auto.commit": True, "auto.commit.interval.ms": 200, "session.timeout.ms": 10_000, "log_level": 0}
+    with contextlib.closing(kafka_brokers.consumer(address, "workers", options)) as member:
+        member.subscribe([KAFKA_TOPIC])
+        while not client.is_ending.is_set():
+            for each in member.consume(100, 0.1):
+                if each.error():
+                    client.last_error = f"consume_kafka: {each.error()}"
+                else:
+                    client.bodies.append(each.value().decode())
+
+
 def http_addresses(cluster: Cluster) -> list[str]:
     return [each["http_address"] for each in cluster.processes().values() if each["http_address"]]
 
@@ -107,6 +135,14 @@ class Traffic:
         self.clients = self.publishers + self.consumers
         for each in self.clients:
             stack.callback(each.is_ending.set)
+
+    def add_kafka(self, cluster: Cluster, stack: contextlib.ExitStack) -> None:
+        brokers = ",".join(cluster.kafka)
+        kafka_brokers.create_topic(brokers, KAFKA_TOPIC, 3)
+        for clients, session in ((self.publishers, publish_kafka), (self.consumers, consume_kafka)):
+            clients.append(Client([brokers], session))
+            self.clients.append(clients[-1])
+            stack.callback(clients[-1].is_ending.set)
 
     def publish_http(self, client: Client, address: str) -> None:
         body = f"http {len(client.bodies)}"

@@ -18,11 +18,11 @@ namespace {
 /// Empty unless an upgrade is unfinished.
 std::string upgrade_note(const std::vector<node_info>& nodes) {
   const auto version = admin::cluster_version_of(nodes);
-  if (version == 0 || version >= newest_cluster_version)
+  if (version == 0 || version >= upgrade_target(admin::running_versions(nodes)))
     return {};
   std::vector<std::string> changed;
   for (const auto& each : nodes)
-    if (is_newest_format(each.format))
+    if (each.format > format_for_version(version))
       changed.push_back(each.name);
   return "\nThe cluster is not finalized (cluster version " + std::to_string(version) +
          ").\nWhen every node is upgraded, run `waybill cluster finalize`.\n" +

@@ -4,6 +4,7 @@
 #include "actors/rules/amqp/records.hpp"
 #include "actors/rules/amqp/sync_marker.hpp"
 #include "actors/rules/kafka/group_state.hpp"
+#include "actors/rules/replication/upgrade.hpp"
 #include "net/admin/text.hpp"
 #include "net/client/client.hpp"
 
@@ -67,6 +68,9 @@ definitions definitions::parse(const record_map& records) {
       found.amqp.emplace(key, text);
     } else if (key.starts_with(kafka::group_prefix)) {
       found.kafka_groups.emplace(key, text);
+    } else if (key == version_key) {
+      if (const auto record = parse_version_record(text))
+        found.cluster_version = record->version;
     } else if (key.starts_with(topic_prefix)) {
       const auto name = key.substr(topic_prefix.size());
       const auto record = parse_topic_record(text);
@@ -97,6 +101,7 @@ definitions definitions::read(const store& data) {
 }
 
 bool definitions::write(store& data) const {
+  require(data.raise_format_to(static_cast<int>(format_for_version(cluster_version))));
   auto wanted = security;
   wanted[users_begun_key] = "{}";
   for (const auto& [id, each] : topics)

@@ -19,13 +19,16 @@ struct definitions {
   record_map amqp, security, kafka_groups;
   /// Those of `topics` that the source of a standby has deleted, and when their data expires.
   std::map<topic_id, wall_time> deleted;
+  /// Of the source. The directory keeps it as its format, which a node starts from.
+  std::uint32_t cluster_version = oldest_cluster_version;
   std::string unreadable; ///< a topic that is left out because its record is damaged
 
   /// @param records of a coordinator; topics that are being deleted are left out
   [[nodiscard]] static definitions parse(const record_map& records);
   [[nodiscard]] static definitions read(const store& data);
-  /// Makes the store's records equal to these, in one synced write. AMQP queues whose topic is not
-  /// here are left out, with their bindings. @returns whether anything has changed
+  /// Raises the store's format for `cluster_version`, and makes its records equal to these in one
+  /// synced write. AMQP queues whose topic is not here are left out, with their bindings.
+  /// @returns whether any record has changed
   bool write(store& data) const;
 
   [[nodiscard]] std::vector<partition_id> partitions() const;

@@ -141,12 +141,15 @@ definitions catalog_for(base_reader& base, std::set<topic_id> topics,
     from.amqp.merge(found.amqp);
     found.amqp = std::move(from.amqp);
     found.kafka_groups.merge(from.kafka_groups);
+    found.cluster_version = std::max(found.cluster_version, from.cluster_version);
   };
   for (auto later = at + 1; later < all.size() && !topics.empty(); ++later)
     take_missing(read(later));
   // The backup may have read the catalog of a coordinator that had just lost its records.
   for (auto earlier = at; earlier > 0 && !topics.empty(); --earlier)
     take_missing(read(earlier - 1));
+  for (auto earlier = at; earlier > 0 && found.cluster_version < cluster_version_0_2; --earlier)
+    found.cluster_version = read(earlier - 1).cluster_version;
   for (const auto id : topics) { // it was created after the last catalog was read
     const auto& topic = base.index().topics.at(id);
     found.topics.emplace(id, known_topic{topic.name, {id, topic.partitions, topic.created}});

@@ -144,6 +144,8 @@ WAYBILL_TABLE(node_row, "NodeRow",
                   WAYBILL_JSON(usage, "usage", "null if unknown").or_null(),
                   WAYBILL_JSON(awaits_finalize, "awaits_finalize",
                                "Its release can run a higher version than its cluster has"),
+                  WAYBILL_JSON(cluster_version_max, "cluster_version_max",
+                               "The highest version that its release can run; 0 if unknown"),
               });
 WAYBILL_TABLE(reason_row, "ReasonRow", "",
               {

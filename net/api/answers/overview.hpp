@@ -115,6 +115,7 @@ struct node_row {
   staleness late;
   std::optional<process_usage> usage;
   bool awaits_finalize = false;
+  std::uint32_t cluster_version_max = 0;
 };
 WAYBILL_HAS_TABLE(node_row);
 struct reason_row {

@@ -230,7 +230,8 @@ json node_rows(const cluster_picture& picture) {
         .stop = judge.verdict_on(each.node.name),
         .late = staleness_of(each.late),
         .usage = facts.usage ? std::optional{usage_of(*facts.usage)} : std::nullopt,
-        .awaits_finalize = each.node.record.protocol < each.node.record.protocol_max}));
+        .awaits_finalize = each.node.record.protocol < each.node.record.protocol_max,
+        .cluster_version_max = each.node.record.protocol_max}));
   }
   return rows;
 }

@@ -9,6 +9,8 @@ namespace {
 
 constexpr node_versions previous_release{9, 9, 0}, upgraded{9, 10, 2}, marked{9, 10, 3};
 constexpr node_versions finalized{10, 10, 3};
+// The upgrade from 0.2.0, whose nodes are `finalized`, to 0.3.0.
+constexpr node_versions upgraded_again{10, 11, 3}, marked_again{10, 11, 4};
 
 } // namespace
 
@@ -35,9 +37,35 @@ TEST_CASE("an older or absent node stops finalize by name", "[upgrade]") {
   CHECK(absent.value_or(failure{}).detail.starts_with("node c has replicas"));
 }
 
+TEST_CASE("an upgrade leads to the highest version that any node can run", "[upgrade]") {
+  CHECK(upgrade_target({{"a", finalized}, {"b", finalized}}) == 10u);
+  const versions_by_node mixed{{"a", upgraded_again}, {"b", finalized}};
+  CHECK(upgrade_target(mixed) == 11u);
+  CHECK(finalize_obstacle(mixed, {}).value_or(failure{}).detail.starts_with("node b still runs"));
+  CHECK_FALSE(finalize_obstacle({{"a", upgraded_again}, {"b", marked_again}}, {"a"}));
+}
+
+TEST_CASE("each release has its cluster version, and each version its format", "[upgrade]") {
+  CHECK(version_for_release("") == 9u);
+  CHECK(version_for_release("0.2.0") == 10u);
+  CHECK(version_for_release("0.3.0") == 11u);
+  for (const auto& [version, format] : {std::pair{9u, 2u}, {10u, 3u}, {11u, 4u}}) {
+    CHECK(format_for_version(version) == format);
+    CHECK(version_for_format(format) == version);
+  }
+  CHECK(format_for_version(newest_cluster_version + 1) ==
+        format_for_version(newest_cluster_version));
+}
+
 TEST_CASE("a node can go back until its directory has the new format", "[upgrade]") {
-  CHECK(nodes_that_can_go_back({{"a", previous_release}, {"b", upgraded}, {"c", marked}}) ==
-        std::vector<std::string>{"a", "b"});
+  constexpr node_versions from_0_1{9, 11, 2}, with_own_env{10, 11, 1};
+  CHECK(nodes_that_can_go_back({{"a", previous_release},
+                                {"b", from_0_1},
+                                {"c", finalized},
+                                {"d", upgraded_again},
+                                {"e", marked_again},
+                                {"f", with_own_env}}) ==
+        std::vector<std::string>{"a", "b", "c", "d"});
 }
 
 TEST_CASE("a cluster is new only if all its nodes are, and one node alone cannot tell",
@@ -49,4 +77,15 @@ TEST_CASE("a cluster is new only if all its nodes are, and one node alone cannot
   CHECK(age_of_cluster({{"a", empty}, {"b", empty}}, {"c"}) == cluster_age::existing);
   for (const auto& other : {previous_release, upgraded, marked})
     CHECK(age_of_cluster({{"a", empty}, {"b", other}}, {}) == cluster_age::existing);
+}
+
+TEST_CASE("a new cluster starts at the version of its oldest release or restored directory",
+          "[upgrade]") {
+  constexpr node_versions empty{9, 11, 4, true}, restored{9, 11, 3, true};
+  constexpr node_versions of_0_2{9, 10, 3, true}, with_own_env{9, 11, 1, true};
+  CHECK(initial_version({{"a", empty}, {"b", with_own_env}}) == 11u);
+  for (const auto& older : {restored, of_0_2}) {
+    CHECK(age_of_cluster({{"a", empty}, {"b", older}}, {}) == cluster_age::created);
+    CHECK(initial_version({{"a", empty}, {"b", older}}) == 10u);
+  }
 }

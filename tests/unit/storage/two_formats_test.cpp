@@ -54,20 +54,43 @@ TEST_CASE("a directory of version 1 opens whole, wherever power fails in its cha
   }
 }
 
-TEST_CASE("only finalizing gives an old directory version 3, wherever power fails", "[formats]") {
+TEST_CASE("only finalizing gives an old directory a later version, wherever power fails",
+          "[formats]") {
+  const int version = GENERATE(3, 4);
   const auto mode = GENERATE(test::tail::lost, test::tail::whole, test::tail::torn);
   bool is_raised = false;
   for (std::uint64_t after = 0; !is_raised; ++after) {
-    CAPTURE(static_cast<int>(mode), after);
+    CAPTURE(version, static_cast<int>(mode), after);
     first_version s;
     s.store.open();
     s.store.reopen();
     REQUIRE(s.store->format_version() == 2);
-    s.store.cut_power_in([&] { is_raised = bool{s.store->raise_format()}; }, after, mode);
+    s.store.cut_power_in([&] { is_raised = bool{s.store->raise_format_to(version)}; }, after, mode);
     s.store.open();
     s.check_whole();
-    CHECK(s.store->format_version() >= (is_raised ? 3 : 2));
+    const auto found = s.store->format_version();
+    CHECK((found == version || (found == 2 && !is_raised)));
   }
+}
+
+TEST_CASE("a new directory has the newest version, which is never lowered", "[formats]") {
+  test::store_fixture store;
+  store.open();
+  test::must(store->raise_format_to(3));
+  store.reopen();
+  CHECK(store->format_version() == 4);
+}
+
+TEST_CASE("a restored directory has version 3 until it is raised", "[formats]") {
+  test::store_fixture store;
+  store.options.is_restoring = true;
+  store.open();
+  store.options.is_restoring = false;
+  store.reopen();
+  CHECK(store->format_version() == 3);
+  test::must(store->raise_format());
+  store.reopen();
+  CHECK(store->format_version() == 4);
 }
 
 TEST_CASE("a directory that is refused stays at version 1", "[formats]") {

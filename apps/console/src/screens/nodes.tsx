@@ -56,7 +56,8 @@ export const NodeTable = ({ rows, more = [] }: { rows: Row[]; more?: Column<Row>
 
 function UnfinishedUpgrade({ rows }: { rows: Row[] }) {
   if (!rows.some((row) => row.awaits_finalize)) return null;
-  const older = rows.filter((row) => row.cluster_version && !row.release).map((row) => row.node);
+  const target = Math.max(...rows.map((row) => row.cluster_version_max));
+  const older = rows.filter((row) => row.cluster_version && row.cluster_version_max < target).map((row) => row.node);
   const finalize = ({ confirm }: Entered) => send("post", "/v1/cluster/finalize", {}, { confirm }).then(showJob);
   return (
     <>

@@ -1,0 +1,105 @@
+#!/usr/bin/python3
+"""The archive that 0.2.0 has written restores whole. A restored directory and a standby have the version of their
+source, so that neither finalizes an upgrade, nor undoes that.
+
+With --previous, a build of 0.2.0 reads what this one has backed up and restored before `waybill cluster finalize`.
+
+Example: tests/system/restored_version_test.py --bin build/release/apps
+"""
+import argparse
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+
+sys.dont_write_bytecode = True
+from finalize_test import await_whole  # noqa: E402
+from release_samples import (CURRENT, RELEASES, SAMPLES, check_sample, consume_sample, format_of, listeners_of,  # noqa: E402
+                             single_node, versions)
+from restore_scene import now  # noqa: E402
+from support import programs  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
+from support.cluster_up import Cluster  # noqa: E402
+
+RELEASE = RELEASES["0.2.0"]
+RECEIPTS = RELEASE.sample("cluster") / "receipts.txt"  # the archive is of that cluster
+
+
+def restore(binaries: pathlib.Path, archive: pathlib.Path, into: pathlib.Path, *options: str) -> pathlib.Path:
+    programs.CommandLine(binaries, 1).call("restore", archive, "--into", into, *options)
+    return into
+
+
+def must_serve(binaries: pathlib.Path, data: pathlib.Path, expected: tuple[int, int]) -> None:
+    with single_node(binaries, data) as (_, at):
+        must(f"{data.name} has the version and format {expected}", versions(at.cli) == [expected], versions(at.cli))
+        check_sample(at, RELEASE, "cluster")
+        consume_sample(at, RELEASE)
+
+
+def released_archive_restores_whole(binaries: pathlib.Path, archive: pathlib.Path, work: pathlib.Path) -> None:
+    programs.CommandLine(binaries, 1).call("backup", "verify", archive, "--receipts", RECEIPTS)
+    programs.run(programs.READER.with_name("read_archive.py"), archive)
+    must_serve(binaries, restore(binaries, archive, work / "released"), RELEASE.versions)
+    say("the released archive restores whole, at its version")
+
+
+def restored_cluster_is_not_finalized(binaries: pathlib.Path, archive: pathlib.Path, work: pathlib.Path) -> None:
+    """Two of the three directories are restored, so that any two nodes that meet first include one."""
+    cluster = Cluster(binaries, work / "cluster")
+    for node in ("1", "2"):
+        restore(binaries, archive, cluster.directory / f"node-{node}")
+    try:
+        cluster.up()
+        cluster.cli.call("cluster", "adopt", "--yes")
+        await_whole(cluster)
+        expected = [RELEASE.versions, RELEASE.versions, (RELEASE.cluster_version, CURRENT.format)]
+        until("the cluster has the archive's version", lambda: versions(cluster.cli) == expected,
+              details=lambda: versions(cluster.cli))
+        check_sample(listeners_of(cluster, "3"), RELEASE, "cluster")
+        cluster.cli.call("cluster", "finalize")
+        until("it can be finalized", lambda: versions(cluster.cli) == [CURRENT.versions] * 3)
+        consume_sample(listeners_of(cluster, "3"), RELEASE)
+    finally:
+        cluster.end_if_alive(signal.SIGTERM)
+    say("a restored cluster starts at its archive's version")
+
+
+def backup_and_standby_follow_finalize(binaries: pathlib.Path, previous: pathlib.Path | None, archive: pathlib.Path,
+                                       work: pathlib.Path) -> None:
+    backups, standby = work / "backups", work / "standby"
+    with single_node(binaries, restore(binaries, archive, work / "source")) as (node, at):
+        def follow() -> None:
+            at.cli.call("backup", "run", backups)
+            at.cli.call("restore", "--from-cluster", f"127.0.0.1:{node.port}", "--into", standby)
+
+        follow()
+        must("a standby has its source's format", format_of(standby) == RELEASE.format)
+        if previous:
+            must_serve(previous, shutil.copytree(standby, work / "older-standby"), RELEASE.versions)
+            must_serve(previous, restore(previous, backups, work / "older-restored"), RELEASE.versions)
+        before = now()
+        at.cli.call("cluster", "finalize")
+        follow()
+    must_serve(binaries, standby, CURRENT.versions)
+    must_serve(binaries, restore(binaries, backups, work / "after"), CURRENT.versions)
+    must_serve(previous or binaries, restore(binaries, backups, work / "before", "--until", before), RELEASE.versions)
+    say("a backup and a standby follow their source through finalize")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
+    parser.add_argument("--previous", type=pathlib.Path, help="the apps folder of a build of 0.2.0")
+    options = parser.parse_args()
+    with tempfile.TemporaryDirectory(prefix="waybill-restored-version-") as directory:
+        work = pathlib.Path(directory)
+        archive = shutil.copytree(SAMPLES / "archive-1", work / "archive")
+        released_archive_restores_whole(options.bin, archive, work)
+        restored_cluster_is_not_finalized(options.bin, archive, work)
+        backup_and_standby_follow_finalize(options.bin, options.previous, archive, work)
+
+
+if __name__ == "__main__":
+    main()
