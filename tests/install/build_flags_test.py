@@ -75,6 +75,14 @@ class BuildFlags(unittest.TestCase):
         done = self.check(second)
         self.assertEqual(done.returncode, 0, done.stdout)
 
+    def test_an_object_without_its_messages_fails_check(self) -> None:
+        root = self.checkout("first", WARNS)
+        self.quickstart_builds(root)
+        next(root.glob("build/**/*.messages")).unlink()
+        done = self.check(root)
+        self.assertEqual(done.returncode, 1, done.stdout)
+        self.assertIn("was not checked for warnings", done.stdout)
+
     def test_an_error_fails_the_build_with_the_compilers_message(self) -> None:
         done = self.check(self.checkout("first", "int main() { return undeclared; }\n"))
         self.assertEqual(done.returncode, 1, done.stdout)

@@ -38,8 +38,8 @@ class OtherLinux(unittest.TestCase):
         self.assertEqual(done.returncode, 1, done.stdout)
         return done.stdout
 
-    def test_with_everything_there_it_builds_and_warnings_are_no_errors(self) -> None:
-        self.assertIn("configuring: --preset release -DWAYBILL_WERROR=OFF", self.quickstart())
+    def test_with_everything_there_it_builds_with_the_presets_flags(self) -> None:
+        self.assertIn("configuring: --preset release\n", self.quickstart())
 
     def test_all_that_is_missing_or_of_a_wrong_version_is_listed_at_once(self) -> None:
         (self.programs / "ninja").unlink()
