@@ -1263,6 +1263,7 @@ struct NodeInfo {
   release @6 :Text;               # such as "0.2.0"; "": not known
   clusterVersion @7 :UInt32;      # as far as that node knows; 0: not known
   format @8 :UInt32;              # of its data directory; 0: not known
+  clusterVersionMax @9 :UInt32;   # the highest that its release can run; 0: not known, or a node of 0.2.0 answers
 }
 
 struct NodesOutcome {

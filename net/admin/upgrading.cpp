@@ -21,6 +21,15 @@ WAYBILL_TABLE(
         WAYBILL_JSON(audit, "audit", "null if the cluster was already finalized").or_null(),
     });
 
+/// A node of 0.2.0 lists only the names of releases, and 0.1.0 announces none.
+std::uint32_t highest_version_of(const node_info& node) {
+  if (node.cluster_version_max != 0)
+    return node.cluster_version_max;
+  if (node.release.empty())
+    return cluster_version_0_1;
+  return node.release.starts_with("0.2.") ? cluster_version_0_2 : cluster_version_0_3;
+}
+
 } // namespace
 
 std::uint32_t cluster_version_of(const std::vector<node_info>& nodes) {
@@ -34,7 +43,7 @@ versions_by_node running_versions(const std::vector<node_info>& nodes) {
   versions_by_node running;
   for (const auto& each : nodes)
     if (each.cluster_version != 0)
-      running[each.name] = {each.cluster_version, version_for_release(each.release), each.format};
+      running[each.name] = {each.cluster_version, highest_version_of(each), each.format};
   return running;
 }
 

@@ -261,7 +261,8 @@ node_info to_model(const node_list::value_type& from) {
           .reachable = from.reachable,
           .release = record.release,
           .cluster_version = record.protocol,
-          .format = record.format};
+          .format = record.format,
+          .cluster_version_max = record.protocol_max};
 }
 
 node_stats to_model(const figures_ptr& from) {

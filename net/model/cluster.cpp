@@ -41,6 +41,7 @@ WAYBILL_TABLE(node_info, "", "",
                                 "As far as this node knows; 0 if unknown"),
                   WAYBILL_FIELD(format, "format", "format",
                                 "The format version of its data directory; 0 if unknown"),
+                  WAYBILL_WIRE(cluster_version_max, "clusterVersionMax"),
               });
 
 WAYBILL_TABLE(forced_info, "", "",

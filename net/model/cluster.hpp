@@ -30,6 +30,8 @@ struct node_info {
   std::string release{};             ///< such as `0.2.0`; empty: not known
   std::uint32_t cluster_version = 0; ///< as far as that node knows; 0: not known
   std::uint32_t format = 0;          ///< of its data directory; 0: not known
+  /// The highest that its release can run; 0: not known, or a node before 0.3.0 was asked.
+  std::uint32_t cluster_version_max = 0;
 };
 /// A forced leader, and what is known to be lost.
 struct forced_info {

@@ -72,7 +72,8 @@ def test(engine: Engine) -> None:
     must("every message arrives", sorted(consumed.split()) == sorted(lines.split()), consumed)
     check_addresses(first, services, current)
     must("the log has the published AMQP port", "amqp://127.0.0.1:5673" in nodes["waybill-2"].log())
-    if not engine.options.previous:  # Kafka's protocol needs cluster version 10
+    listed = [json.loads(line) for line in run(*client, "node", "list", "--json").splitlines()]
+    if all(each["release"] for each in listed):  # release 0.1.0 announces none, and keeps Kafka's protocol off
         published = {port.removesuffix(":9092") for name in current for port in services[name]["ports"] if port.endswith(":9092")}
         until("Kafka's clients are told the published ports", lambda: kafka_brokers(first.address) == published)
 

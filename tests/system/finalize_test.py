@@ -23,8 +23,8 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 import protocol_traffic  # noqa: E402
 import rolling_restart_test as traffic  # noqa: E402
-from release_samples import (CURRENT, RELEASES, Release, check_sample, consume_sample, format_of, listeners_of,  # noqa: E402
-                             release_of, single_node, versions)
+from release_samples import (CURRENT, RELEASES, Release, channel_to, check_sample, consume_sample, format_of,  # noqa: E402
+                             listeners_of, release_of, single_node, versions)
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster_up import Cluster  # noqa: E402
@@ -109,9 +109,7 @@ def await_confirms(clients: Clients) -> None:
 def lone_node_routes_nothing(cluster: Cluster) -> None:
     """Also before `finalize`: the others may know bindings that ZooKeeper has lost."""
     def publish() -> None:
-        with pika.BlockingConnection(pika.URLParameters(f"amqp://{cluster.amqp[0]}")) as connection:
-            channel = connection.channel()
-            channel.confirm_delivery()
+        with channel_to(cluster.amqp[0]) as channel:
             channel.basic_publish("events", "user.created", "alone")
 
     first, *others = NODES

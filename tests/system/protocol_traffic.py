@@ -11,6 +11,7 @@ from typing import Any, Callable
 import confluent_kafka  # type: ignore[import]
 import pika  # type: ignore[import]
 
+from release_samples import channel_to
 from support import kafka_brokers
 from support.checks import must, until
 from support.cluster_up import Cluster
@@ -47,14 +48,8 @@ class Client:
         self.thread.join()
 
 
-def connect(address: str) -> Any:
-    return pika.BlockingConnection(pika.URLParameters(f"amqp://{address}"))
-
-
 def publish_amqp(client: Client, address: str) -> None:
-    with connect(address) as connection:
-        channel = connection.channel()
-        channel.confirm_delivery()
+    with channel_to(address) as channel:
         while not client.is_ending.wait(PAUSE):
             body = f"amqp {len(client.bodies)}"
             channel.basic_publish(EXCHANGE, "job", body, mandatory=True)
@@ -62,8 +57,7 @@ def publish_amqp(client: Client, address: str) -> None:
 
 
 def consume_amqp(client: Client, address: str) -> None:
-    with connect(address) as connection:
-        channel = connection.channel()
+    with channel_to(address) as channel:
         for method, _, body in channel.consume(QUEUE, inactivity_timeout=0.1):
             if client.is_ending.is_set():
                 return
@@ -124,8 +118,7 @@ class Traffic:
         self.receipts: list[str] = []
         self.cli.call("topic", "create", TOPIC, "--partitions", "3")
         self.cli.call("group", "set", TOPIC, "workers", "--lease", "3s", "--attempts", "1000")
-        with connect(cluster.amqp[0]) as connection:
-            channel = connection.channel()
+        with channel_to(cluster.amqp[0]) as channel:
             channel.exchange_declare(EXCHANGE, "direct", durable=True)
             channel.queue_declare(QUEUE, durable=True)
             channel.queue_bind(QUEUE, EXCHANGE, "job")

@@ -41,7 +41,9 @@ def must_serve(binaries: pathlib.Path, data: pathlib.Path, expected: tuple[int, 
 def released_archive_restores_whole(binaries: pathlib.Path, archive: pathlib.Path, work: pathlib.Path) -> None:
     programs.CommandLine(binaries, 1).call("backup", "verify", archive, "--receipts", RECEIPTS)
     programs.run(programs.READER.with_name("read_archive.py"), archive)
-    must_serve(binaries, restore(binaries, archive, work / "released"), RELEASE.versions)
+    report = programs.CommandLine(binaries, 1).objects("restore", archive, "--into", work / "released")[-1]
+    must("the command tells the version", report["cluster_version"] == RELEASE.cluster_version, report)
+    must_serve(binaries, work / "released", RELEASE.versions)
     say("the released archive restores whole, at its version")
 
 

@@ -47,12 +47,6 @@ std::uint32_t version_for_format(std::uint32_t format) {
   return newest_cluster_version;
 }
 
-std::uint32_t version_for_release(std::string_view release) {
-  if (release.empty())
-    return cluster_version_0_1;
-  return release.starts_with("0.2.") ? cluster_version_0_2 : newest_cluster_version;
-}
-
 std::uint32_t upgrade_target(const versions_by_node& running) {
   auto target = oldest_cluster_version;
   for (const auto& [node, versions] : running)

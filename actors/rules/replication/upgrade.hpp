@@ -9,7 +9,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace waybill {
@@ -32,8 +31,6 @@ using versions_by_node = std::map<std::string, node_versions>;
 /// The highest cluster version whose data fits a directory of that format. Format 1 stays only
 /// under a program's own `leveldb::Env`, where no format marks an upgrade, so it fits the newest.
 [[nodiscard]] std::uint32_t version_for_format(std::uint32_t format);
-/// The highest cluster version that a release can run, by the name that its nodes announce.
-[[nodiscard]] std::uint32_t version_for_release(std::string_view release);
 
 /// The version to which an upgrade leads: the highest that any of the nodes can run.
 [[nodiscard]] std::uint32_t upgrade_target(const versions_by_node& running);

@@ -1,4 +1,5 @@
 // `waybill restore ARCHIVE`: chooses the base and the topics, and writes the directory.
+#include "actors/rules/replication/upgrade.hpp"
 #include "apps/waybill/backup/archive_reader.hpp"
 #include "apps/waybill/backup/archive_upkeep.hpp"
 #include "apps/waybill/backup/archive_writer.hpp"
@@ -259,13 +260,16 @@ status restore_archive(context& c, const restore_options& options) {
   const auto reached = std::min(until.value_or(wall_time::max()), base->index().reached);
   auto said = describe(into, catalog, reached, transfers, exceptions_of(*base, catalog, options));
   said.object["base"] = base->folder().string();
+  const auto version = version_for_format(static_cast<std::uint32_t>(into.data().format_version()));
+  said.object["cluster_version"] = version;
   if (until)
     said.text += paragraph("That time is by each partition's leader: a clock that was ahead, even "
                            "briefly, makes its partition end too early.");
   said.text +=
       paragraph("Restored " + counted(catalog.topics.size(), "topic") + " into `" + options.into +
-                "`. Start a node on it. A cluster needs an unused coordinator.root, and then "
-                "`waybill cluster adopt`.");
+                "`, with cluster version " + std::to_string(version) +
+                ". Start a node on it. A cluster needs an unused coordinator.root: start this "
+                "node before empty ones, and then run `waybill cluster adopt`.");
   answer(c, said.object, said.text);
   return status::done;
 }

@@ -45,10 +45,7 @@ TEST_CASE("an upgrade leads to the highest version that any node can run", "[upg
   CHECK_FALSE(finalize_obstacle({{"a", upgraded_again}, {"b", marked_again}}, {"a"}));
 }
 
-TEST_CASE("each release has its cluster version, and each version its format", "[upgrade]") {
-  CHECK(version_for_release("") == 9u);
-  CHECK(version_for_release("0.2.0") == 10u);
-  CHECK(version_for_release("0.3.0") == 11u);
+TEST_CASE("each cluster version has its format", "[upgrade]") {
   for (const auto& [version, format] : {std::pair{9u, 2u}, {10u, 3u}, {11u, 4u}}) {
     CHECK(format_for_version(version) == format);
     CHECK(version_for_format(format) == version);
