@@ -98,7 +98,7 @@ def publish_kafka(client: Client, address: str) -> None:
 
 def consume_kafka(client: Client, address: str) -> None:
     options = {"enable.auto.commit": True, "auto.commit.interval.ms": 200, "session.timeout.ms": 10_000, "log_level": 0}
-    with contextlib.closing(kafka_brokers.consumer(address, "workers", options)) as member:
+    with contextlib.closing(kafka_brokers.consumer(address, "kafka-workers", options)) as member:
         member.subscribe([KAFKA_TOPIC])
         while not client.is_ending.is_set():
             for each in member.consume(100, 0.1):
@@ -116,6 +116,7 @@ class Traffic:
     def __init__(self, cluster: Cluster, stack: contextlib.ExitStack) -> None:
         self.cli = cluster.cli
         self.receipts: list[str] = []
+        self.kafka_consumer: Client | None = None
         self.cli.call("topic", "create", TOPIC, "--partitions", "3")
         self.cli.call("group", "set", TOPIC, "workers", "--lease", "3s", "--attempts", "1000")
         with channel_to(cluster.amqp[0]) as channel:
@@ -132,10 +133,17 @@ class Traffic:
     def add_kafka(self, cluster: Cluster, stack: contextlib.ExitStack) -> None:
         brokers = ",".join(cluster.kafka)
         kafka_brokers.create_topic(brokers, KAFKA_TOPIC, 3)
-        for clients, session in ((self.publishers, publish_kafka), (self.consumers, consume_kafka)):
-            clients.append(Client([brokers], session))
-            self.clients.append(clients[-1])
-            stack.callback(clients[-1].is_ending.set)
+        publisher, self.kafka_consumer = Client([brokers], publish_kafka), Client([brokers], consume_kafka)
+        self.publishers.append(publisher)
+        self.consumers.append(self.kafka_consumer)
+        for each in (publisher, self.kafka_consumer):
+            self.clients.append(each)
+            stack.callback(each.is_ending.set)
+
+    def kafka_group_has_committed(self) -> bool:
+        """librdkafka may retry a commit after a later one, which reopens the records in between."""
+        groups = [group for (topic, _), each in self.cli.audit()[1].items() if topic == KAFKA_TOPIC for group in each["groups"]]
+        return len(groups) == 3 and all(each["arrived"] + each["reopened"] == each["acked"] for each in groups)
 
     def publish_http(self, client: Client, address: str) -> None:
         body = f"http {len(client.bodies)}"
@@ -147,6 +155,8 @@ class Traffic:
         for publisher, consumer in zip(self.publishers, self.consumers):
             publisher.end()
             until("every confirmed message is consumed", lambda: set(publisher.bodies) <= set(consumer.bodies))
+            if consumer is self.kafka_consumer:
+                until("Kafka's group has committed it", self.kafka_group_has_committed)
             consumer.end()
         receipts = work / "http.receipts"
         receipts.write_text("".join(f"{each}\n" for each in self.receipts))
