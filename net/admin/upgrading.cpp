@@ -30,6 +30,30 @@ std::uint32_t highest_version_of(const node_info& node) {
   return node.release.starts_with("0.2.") ? cluster_version_0_2 : cluster_version_0_3;
 }
 
+/// Ends at the first replica that cannot be read: each one of a node that has gone down would take
+/// the client's whole timeout. @throws client_error unless every replica passes
+audit_verdict audit_every_replica(admin_api& cluster, const audit_hooks& hooks) {
+  std::optional<audit_place> unread;
+  const audit_hooks until_unread{[&] { return unread || hooks.is_stopped(); }, hooks.is_at,
+                                 [&](const audited& one) {
+                                   if (!one.books)
+                                     unread = one.place;
+                                   hooks.tell(one);
+                                 }};
+  auto verdict =
+      run_audit(cluster, plan_audit(cluster, {"", audit_depth::every_replica}), until_unread);
+  if (verdict.is_proved())
+    return verdict;
+  std::string problem = "not every replica passed the audit";
+  if (unread) {
+    cluster.check_finalize(); // by now it may know that the node is down
+    problem = partition_text(unread->topic, unread->partition) +
+              (unread->node.empty() ? "" : " on node " + unread->node) + " could not be audited";
+  }
+  throw client_error{
+      {ec::not_allowed, problem + ", so nothing was changed: `waybill audit --deep` shows why"}};
+}
+
 } // namespace
 
 std::uint32_t cluster_version_of(const std::vector<node_info>& nodes) {
@@ -60,11 +84,7 @@ json finalize_cluster(admin_api& cluster, const finalize_options& options,
   // A node of an older release has checked only for its own version.
   if (auto obstacle = finalize_obstacle(running, {}))
     throw client_error{*std::move(obstacle)};
-  const auto verdict =
-      run_audit(cluster, plan_audit(cluster, {"", audit_depth::every_replica}), hooks);
-  if (!verdict.is_proved())
-    throw client_error{{ec::not_allowed, "not every replica passed the audit, so nothing was "
-                                         "changed: `waybill audit --deep` shows why"}};
+  const auto verdict = audit_every_replica(cluster, hooks);
   outcome.audit = &verdict;
   if (!options.dry_run) {
     cluster.finalize();

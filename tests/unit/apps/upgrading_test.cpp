@@ -1,5 +1,8 @@
-// What the command line takes for the target of an upgrade, whichever release lists the nodes.
+// The client's steps of `finalize`: its target, whichever release lists the nodes, and its audit.
 #include "net/admin/upgrading.hpp"
+
+#include "net/client/client.hpp"
+#include "net/model/calls.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -18,6 +21,45 @@ node_info node_of_release(const std::string& release) {
 std::uint32_t target_of(const std::vector<node_info>& nodes) {
   return upgrade_target(admin::running_versions(nodes));
 }
+
+/// Has a topic of three partitions on node `a`, which answers no audit.
+class silent_cluster final : public admin_api {
+public:
+  int audits = 0;
+  bool notices_absence = false; ///< once an audit has failed
+
+  model::call_outcome send(const model::any_request& request) override {
+    using namespace model;
+    if (request.call == &list_nodes_request::call)
+      return {erased_answer<list_nodes_request>({node_of_release("0.3.0")})};
+    if (request.call == &list_topics_request::call)
+      return {erased_answer<list_topics_request>({orders()})};
+    if (request.call == &finalize_request::call) {
+      CHECK(static_cast<const finalize_request*>(request.value.get())->dry_run);
+      if (notices_absence && audits > 0)
+        return {failure{ec::not_allowed, "node a has replicas and is not running"}};
+      return {erased_answer<finalize_request>({})};
+    }
+    audits += request.call == &audit_request::call ? 1 : 0;
+    return {failure{ec::timed_out, "no answer"}};
+  }
+  std::vector<std::shared_ptr<void>>
+  send_all(const std::vector<model::any_request>& requests) override {
+    return std::vector<std::shared_ptr<void>>(requests.size());
+  }
+
+private:
+  static topic_info orders() {
+    topic_info topic;
+    topic.name = "orders";
+    for (std::uint32_t number = 0; number < 3; ++number) {
+      auto& partition = topic.partitions.emplace_back();
+      partition.number = number;
+      partition.leader = "a";
+    }
+    return topic;
+  }
+};
 
 } // namespace
 
@@ -40,6 +82,18 @@ TEST_CASE("a node that is down is not taken for one of an older release", "[upgr
   auto down = node_of_release("");
   down.cluster_version = 0;
   CHECK_FALSE(finalize_obstacle(admin::running_versions({down, node_of_release("0.3.0")}), {}));
+}
+
+TEST_CASE("finalize ends at the first replica that cannot be audited, and names it", "[upgrade]") {
+  silent_cluster cluster;
+  cluster.notices_absence = GENERATE(false, true);
+  const admin::audit_hooks hooks{[] { return false; }, [](const auto&, const auto&) {},
+                                 [](const auto&) {}};
+  CHECK_THROWS_WITH(admin::finalize_cluster(cluster, {}, hooks),
+                    Catch::Contains(cluster.notices_absence
+                                        ? "node a has replicas and is not running"
+                                        : "orders/0 on node a could not be audited"));
+  CHECK(cluster.audits == 1);
 }
 
 } // namespace waybill
