@@ -6,6 +6,7 @@ Example: tests/system/copy_test.py --bin build/release/apps
 """
 import contextlib
 import json
+import os
 import pathlib
 import shutil
 import signal
@@ -24,11 +25,11 @@ ROUND = 1_500  # messages between two kills
 class Side:
     """A node, and the command line for it."""
 
-    def __init__(self, binaries: pathlib.Path, work: pathlib.Path, name: str) -> None:
+    def __init__(self, binaries: pathlib.Path, work: pathlib.Path, name: str, *flags: str) -> None:
         port = programs.free_port()
         self.address = f"127.0.0.1:{port}"
         self.data = work / name
-        self.node = programs.Node(binaries, self.data, port, work / f"{name}.log", "--storage.disk-free-min=0")
+        self.node = programs.Node(binaries, self.data, port, work / f"{name}.log", "--storage.disk-free-min=0", *flags)
         self.cli = programs.CommandLine(binaries, port)
 
     def messages(self, topic: str) -> list[Any]:
@@ -230,6 +231,31 @@ def mistakes_are_named(side: Side) -> None:
     must("the help of import has no pipe from consume", "waybill consume" not in side.cli.call("import", "--help"))
 
 
+def a_delayed_message_needs_a_proof_too(source: Side, target: Side) -> None:
+    for side in (source, target):
+        side.cli.call("topic", "create", "reminders")
+    command = ["copy", "reminders", "reminders", "--group", "move", "--to-server", target.address]
+    source.cli.call(*command)
+
+    def copy_more() -> None:
+        source.publish("reminders", range(2))
+        source.cli.call(*command)
+    go_back_in_time(source, copy_more)
+    source.cli.call("publish", "reminders", "--deliver-at", "1d", lines=["never copied"])
+    receipt = source.cli.call("publish", "reminders", "--prepare", "shop", "--key-field", "1", "--id-from-key", lines=["x"])
+    source.cli.call("transaction", "rollback", receipt.strip())
+    source.cli.call("topic", "create", "filler")
+
+    def is_reclaimed() -> bool:
+        source.cli.call("publish", "filler", lines=[os.urandom(50_000).hex() for _ in range(10)])
+        source.cli.call("topic", "purge", "filler", "--yes", "--permanent")
+        return "was deleted" in source.cli.try_call("browse", "reminders")[1]
+    until("the offset that was copied last has left the log", is_reclaimed)
+    status, said = source.cli.try_call(*command)
+    must("the copy stops", status == 1 and "new --group" in programs.in_one_line(said), said)
+    say("a delayed message is not taken for copied without a proof")
+
+
 def main() -> None:
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-copy-") as directory, contextlib.ExitStack() as stack:
@@ -242,6 +268,11 @@ def main() -> None:
         mistakes_are_named(target)
         a_restored_source_is_noticed(source, target)
         rollbacks_do_not_hide_a_restore(source, target)
+        reclaiming = Side(binaries, pathlib.Path(directory), "reclaiming", "--storage.generation-bytes=1MiB",
+                          "--storage.history-bytes=0", "--partitions.checkpoint-interval=100ms")
+        stack.callback(reclaiming.node.kill_if_alive)
+        reclaiming.node.start()
+        a_delayed_message_needs_a_proof_too(reclaiming, target)
         skipped_messages_are_not_taken_for_copied(target, stack)
         a_purge_is_undone_from_a_copy_of_the_directory(target, binaries, stack)
 

@@ -213,9 +213,7 @@ void partition_copier::expect_in_target(std::uint32_t to, const browsed_message&
       throw went_back(job_, partition_);
     proved = compare_last_batch(to);
   }
-  // Acks follow the order of the log, but for messages that are not due.
-  if (proved == proof::for_delayed_messages && m.deliver_at == wall_time{} &&
-      !log_.is_settled_for_group(m.offset))
+  if (proved == proof::impossible && !log_.is_settled_for_group(m.offset))
     throw unproved(job_, partition_, "no longer has the messages that were copied last");
 }
 
@@ -229,9 +227,8 @@ partition_copier::proof partition_copier::compare_last_batch(std::uint32_t to) {
   if (!log_.has(message_offset{end_of(last).value - 1})) {
     // The group has settled it. If that was an ack, an earlier run has compared this log.
     const auto group = log_.group();
-    return group.rolled_back + group.dead == 0 && !has_discarded(group)
-               ? proof::complete
-               : proof::for_delayed_messages;
+    return group.rolled_back + group.dead == 0 && !has_discarded(group) ? proof::complete
+                                                                        : proof::impossible;
   }
   using enum source_log::batch_members;
   for (const auto members : {all, unsettled}) {

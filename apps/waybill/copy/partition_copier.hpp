@@ -40,8 +40,8 @@ private:
   enum class proof : std::uint8_t {
     missing,
     complete,
-    /// The last batch has left the source's log. That it was acknowledged is only likely.
-    for_delayed_messages
+    /// The last batch has left the source's log. It may never have been acknowledged.
+    impossible
   };
   /// What a target partition had when the producer was opened.
   struct lane {
