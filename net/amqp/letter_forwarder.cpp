@@ -10,12 +10,14 @@ namespace {
 
 constexpr std::uint32_t page_letters = 1'000;
 
-/// What was forwarded needs no trash.
+/// What was forwarded to a stored queue needs no trash.
 redrive_call removal_of(const queue_record& queue, discard_cause cause,
                         const std::vector<message_offset>& letters) {
   redrive_call call{queue.topic, queue.group, 0, letters, letters_action::purge};
   call.discard = {.is_permanent = cause == discard_cause::none, .cause = cause};
-  if (cause != discard_cause::none)
+  if (cause == discard_cause::dead_letter_purge)
+    call.discard.setting = "dead-letter-exchange, to a queue in memory";
+  else if (cause != discard_cause::none)
     call.discard.setting = cause == discard_cause::length_limit ? "max-length" : "message-ttl";
   return call;
 }
@@ -54,9 +56,13 @@ public:
     open_ = queues;
     ++page_->open;
   }
-  void stored_in(const std::string& topic) {
-    (*page_->reached)[letter_].insert(topic);
+  void stored_in(const queue_record& queue) {
+    (*page_->reached)[letter_].insert(queue.topic);
     page_->has_progress = true;
+    stored_before(queue);
+  }
+  void stored_before(const queue_record& queue) {
+    is_on_disk_ = is_on_disk_ || !queue.in_memory;
     one_less();
   }
   void failed(const std::string& topic, const failure& why) {
@@ -68,7 +74,8 @@ public:
     if (--open_ > 0)
       return;
     if (!refusal_ && page_->reached->erase(letter_) > 0)
-      page_->gone[discard_cause::none].push_back(letter_);
+      page_->gone[is_on_disk_ ? discard_cause::none : discard_cause::dead_letter_purge].push_back(
+          letter_);
     else
       page_->stays(letter_, refusal_.value_or("their destination queues have been deleted"));
     if (--page_->open == 0)
@@ -83,24 +90,25 @@ private:
   const std::shared_ptr<page> page_;
   std::size_t open_ = 0;
   std::optional<std::string> refusal_;
+  bool is_on_disk_ = false;
 };
 
 /// One letter on its way to one queue.
 class letter_forwarder::arrival final : public publish_waiter {
 public:
-  arrival(std::shared_ptr<forwarded> of, std::string topic, gateway_counts& counts)
-      : of_{std::move(of)}, topic_{std::move(topic)}, counts_{counts} {}
+  arrival(std::shared_ptr<forwarded> of, queue_ptr to, gateway_counts& counts)
+      : of_{std::move(of)}, to_{std::move(to)}, counts_{counts} {}
 
 private:
   void stored() override {
     ++counts_.unconfirmed;
-    of_->stored_in(topic_);
+    of_->stored_in(*to_);
   }
   void queue_gone() override { of_->one_less(); }
-  void failed(const failure& why) override { of_->failed(topic_, why); }
+  void failed(const failure& why) override { of_->failed(to_->topic, why); }
 
   const std::shared_ptr<forwarded> of_;
-  const std::string topic_;
+  const queue_ptr to_;
   gateway_counts& counts_;
 };
 
@@ -150,14 +158,14 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
   for (const auto& each : way.queues)
     if (const auto had = of->reached->find(letter.offset);
         had != of->reached->end() && had->second.contains(each->topic))
-      waiter->one_less();
+      waiter->stored_before(*each);
     else if (!each->is_declared() && way.topics.contains(each->topic))
       out_.send(each, partition_in(way.topics.at(each->topic), by_binding.key, 0),
-                {std::make_shared<arrival>(waiter, each->topic, out_.counts()), by_binding,
+                {std::make_shared<arrival>(waiter, each, out_.counts()), by_binding,
                  spans(given, each->terms, delay)});
     else
       out_.send(each, partition,
-                {std::make_shared<arrival>(waiter, each->topic, out_.counts()), content,
+                {std::make_shared<arrival>(waiter, each, out_.counts()), content,
                  spans(given, each->terms, delay)});
 }
 
