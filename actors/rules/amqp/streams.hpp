@@ -3,17 +3,9 @@
 
 #include "actors/rules/amqp/records.hpp"
 #include "actors/rules/amqp/refusal.hpp"
+#include "storage/model/stream_groups.hpp"
 
 namespace waybill::amqp {
-
-/// Each consumer of a stream has a group of its own: this prefix, and so many hexadecimal digits.
-inline constexpr std::string_view stream_group_prefix = "stream-";
-inline constexpr std::size_t stream_group_digits = 16;
-[[nodiscard]] constexpr bool is_stream_group(std::string_view name) {
-  return name.size() == stream_group_prefix.size() + stream_group_digits &&
-         name.starts_with(stream_group_prefix) &&
-         name.find_first_not_of("0123456789abcdef", stream_group_prefix.size()) == name.npos;
-}
 
 /// A consumer's argument, and a delivery's header.
 inline constexpr std::string_view stream_offset_name = "x-stream-offset";

@@ -2,6 +2,7 @@
 // docs/internals/delivery.md.
 #include "actors/rules/delivery/groups_content.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
+#include "storage/model/stream_groups.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -24,6 +25,14 @@ bool releases_unclaimed(discard_cause cause) {
          cause != group_expired;
 }
 
+/// A consumer of a stream takes nothing away by where it starts, or by leaving.
+bool is_passed_by_reader(const group& g, const discard_request& request) {
+  using enum discard_cause;
+  return request.terms.cause != none && amqp::is_stream_group(g.name()) &&
+         (request.cause == seek || request.cause == group_deleted ||
+          request.cause == group_expired);
+}
+
 } // namespace
 
 // ---- Discarding ---------------------------------------------------------------------------------
@@ -41,7 +50,7 @@ void groups_state::content::discard(group* g, const discard_request& request) {
       released.push_back(range);
     }
   }
-  if (cause == discard_cause::start_at_end)
+  if (cause == discard_cause::start_at_end || (g != nullptr && is_passed_by_reader(*g, request)))
     keep_unclaimed(*g, released);
   else if (releases_unclaimed(cause) && !unclaimed.empty())
     for (const auto& range : released)
@@ -83,14 +92,15 @@ void groups_state::content::forget_replaced(const trash_label& label,
 }
 
 /// Another group that reads the partition has received these messages, or will. One of Kafka's that
-/// has no position yet may start at the end too.
+/// has no position yet may start at the end too, and a stream's consumer may leave at any time.
 void groups_state::content::keep_unclaimed(const group& starting,
                                            std::span<const offset_range> passed) {
   offset_set waiting{{passed.begin(), passed.end()}};
   for (const auto& [name, each] : groups) {
-    if (&each == &starting)
+    if (name == starting.name())
       continue;
-    if (each.policy().kind == group_kind::leases || each.position().offset)
+    if ((each.policy().kind == group_kind::leases || each.position().offset) &&
+        !amqp::is_stream_group(name))
       return;
     for (const auto& range : each.settled().ranges())
       waiting.remove(range);

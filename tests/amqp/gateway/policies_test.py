@@ -158,6 +158,37 @@ def a_stream_has_the_retention_of_its_arguments_and_policy(node: AmqpNode, chann
     until("and so does a policy", lambda: retention("ruled") == retention("alike"))
 
 
+def in_trash(node: AmqpNode, queue: str, field: str) -> int:
+    return sum(each[field] for each in node.waybill.objects("trash", "list", queue))
+
+
+def a_consumer_at_the_end_of_a_stream_leaves_the_backlog_to_the_trash(node: AmqpNode, channel: Channel) -> None:
+    channel.queue_declare("tailed", durable=True, arguments={"x-queue-type": "stream"})
+    publish(channel, "tailed", "abcdefgh")
+    channel.basic_qos(prefetch_count=1)
+    tags = [channel.basic_consume("tailed", lambda *_: None, arguments={"x-stream-offset": start})
+            for start in ("first", "next", "next")]
+    channel.basic_cancel(tags[0])
+    until("one has left", lambda: len(node.waybill.objects("group", "list", "tailed")) == 2)
+    set_policy(node, "tailed", {"max-age": "1s"})
+    until("retention takes them to the trash", lambda: in_trash(node, "tailed", "messages"))
+    channel.queue_declare("rescued", durable=True)
+    node.waybill.call("trash", "restore", "tailed", "--to", "rescued")
+    found = "".join(bodies_of(channel, "rescued"))
+    must("all are back, but for the few that the first consumer has received", found.endswith("efgh"), found)
+
+
+def a_letter_forwarded_to_memory_goes_to_the_trash(node: AmqpNode, channel: Channel) -> None:
+    channel.queue_declare("volatile", exclusive=True)
+    channel.queue_declare("stored")
+    for target in "volatile", "stored":
+        channel.queue_declare(f"to-{target}", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": target})
+        publish(channel, f"to-{target}", "a")
+        channel.basic_reject(next_message(channel, f"to-{target}")[0].delivery_tag, requeue=False)
+        until("it is forwarded", lambda: ready_in(channel, target) == 1 and not node.letters(f"to-{target}"))
+    must("only that one", [in_trash(node, each, "dead_letters") for each in ("to-volatile", "to-stored")] == [1, 0])
+
+
 def policy_of(node: AmqpNode, queue: str) -> Any:
     return next(each["policy"] for each in node.waybill.objects("amqp", "queues") if each["name"] == queue)
 
@@ -230,7 +261,8 @@ def earlier_rejections_are_not_forwarded(node: AmqpNode, channel: Channel) -> No
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
+            AmqpNode(binaries, pathlib.Path(folder), "--partitions.retention-interval=200ms") as node:
         for scene in (
             owed_letters_outlast_an_outranked_policy,
             only_owed_letters_keep_a_queue,
@@ -240,6 +272,8 @@ def main() -> None:
             no_queue_takes_over_a_topic_to_discard_it,
             letters_outlast_a_lost_record,
             a_stream_has_the_retention_of_its_arguments_and_policy,
+            a_consumer_at_the_end_of_a_stream_leaves_the_backlog_to_the_trash,
+            a_letter_forwarded_to_memory_goes_to_the_trash,
             a_policy_with_a_key_of_another_type_is_passed_over,
             a_policy_can_make_a_queue_keep_more,
             a_queue_in_memory_follows_its_policy_at_once,
