@@ -72,6 +72,8 @@ def a_filter_belongs_to_its_group(cli: CommandLine) -> None:
     must("or with its expression", take(cli, "orders", "large", 2, "--filter", LARGE) == ["120", "300"])
     until("the rest is filtered or dead", lambda: [total(cli, "orders", "large", each)
                                                    for each in ("filtered", "dead", "ready")] == [1, 1, 0])
+    said = cli.try_call("consume", "orders", "--group", "large", "--filter", LARGE, "--idle-exit", "100ms")[1]
+    must("a consumer says how many its filter has excluded", "excluded 1 message" in in_one_line(said), said)
     letters = cli.call("dlq", "list", "orders", "--group", "large", "--why", "filter", "--json")
     must("the dead letter names the header", "`amount`" in letters, letters)
     for group in ("large", "all"):

@@ -74,6 +74,8 @@ public:
       work(from);
     if (trouble_.empty())
       trouble_ = ledger_trouble(depot);
+    if (trouble_.empty())
+      joining_.count_filtered(depot, s_);
     return summary();
   }
 
@@ -311,6 +313,7 @@ private:
           json_line({{"topic", s_.topic},
                      {"group", s_.group},
                      {"new_group", joining_.is_new_group()},
+                     {"filtered", joining_.filtered()},
                      {"written", written},
                      {"acknowledged", s_.no_ack ? 0 : written - std::min(late_, written)},
                      {"too_late", late_},
@@ -324,7 +327,7 @@ private:
       if (late_ > 0)
         text += "; " + counted(late_, "acknowledgement") +
                 " came too late: those messages will be redelivered";
-      c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
+      c_.err.note(text + "; " + fixed(seconds(), 1) + " s." + joining_.filtered_text(s_));
     }
     return trouble_.empty() ? status::done : status::failed;
   }

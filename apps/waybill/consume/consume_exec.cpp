@@ -72,6 +72,8 @@ public:
     work_.reset(); // the last words of workers stand before the summary
     if (trouble_.empty())
       trouble_ = ledger_trouble(depot);
+    if (trouble_.empty())
+      joining_.count_filtered(depot, s_);
     return summary();
   }
 
@@ -243,6 +245,7 @@ private:
       std::string line = json_line({{"topic", s_.topic},
                                     {"group", s_.group},
                                     {"new_group", joining_.is_new_group()},
+                                    {"filtered", joining_.filtered()},
                                     {"succeeded", succeeded()},
                                     {"done_before", repeats_},
                                     {"failed", failed()},
@@ -261,7 +264,7 @@ private:
       if (late > 0)
         text += "; " + counted(late, "acknowledgement") +
                 " came too late: those messages will be redelivered";
-      c_.err.note(text + "; " + fixed(seconds(), 1) + " s.");
+      c_.err.note(text + "; " + fixed(seconds(), 1) + " s." + joining_.filtered_text(s_));
     }
     if (trouble_.empty() && s_.max && succeeded() + failed() < *s_.max && !s_.idle_exit)
       trouble_ = "Interrupted before " + grouped(*s_.max) + " messages had arrived.";

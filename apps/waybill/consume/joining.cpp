@@ -1,6 +1,7 @@
 // Names a consumer's group, and tells when it had to be created.
 #include "apps/waybill/consume/joining.hpp"
 
+#include "net/admin/groups.hpp"
 #include "net/admin/requests.hpp"
 
 #include <charconv>
@@ -82,6 +83,22 @@ void group_joining::begin(context& c, client& depot, const consume_settings& s,
   if (!s.filter.empty())
     policy.filter = s.filter;
   *is_new_ = begin_group(c, depot, {.topic = s.topic, .group = s.group, .target = s.from}, policy);
+}
+
+void group_joining::count_filtered(client& cluster, const consume_settings& s) {
+  if (s.filter.empty())
+    return;
+  try {
+    for (const auto& each : admin::find_group(cluster, s.topic, s.group).partitions)
+      filtered_ += each.filtered;
+  } catch (const client_error&) { // the work is done, and the summary does without
+  }
+}
+
+std::string group_joining::filtered_text(const consume_settings& s) const {
+  return filtered_ == 0 ? ""
+                        : " The group's filter has excluded " + counted(filtered_, "message") +
+                              " so far: see `waybill trash list " + s.topic + "`.";
 }
 
 } // namespace waybill::cli

@@ -20,8 +20,14 @@ public:
   /// group, and starts it at `s.from`.
   void begin(context& c, client& depot, const consume_settings& s, consume_options& options);
   [[nodiscard]] bool is_new_group() const { return *is_new_; }
+  /// After the work: reads how many messages the group's filter has excluded, if `s` names one.
+  void count_filtered(client& cluster, const consume_settings& s);
+  [[nodiscard]] std::uint64_t filtered() const { return filtered_; }
+  /// A sentence for the summary; empty: it has excluded none.
+  [[nodiscard]] std::string filtered_text(const consume_settings& s) const;
 
 private:
+  std::uint64_t filtered_ = 0;
   /// The library's thread sets it for a broadcast.
   std::shared_ptr<std::atomic<bool>> is_new_ = std::make_shared<std::atomic<bool>>(false);
 };

@@ -16,7 +16,7 @@ const meanings: Record<Reason, string> = {
   returned: "No queue was bound for them, and their publisher got them back.",
   expired: "Their TTL expired, and they became dead letters.",
   retention: "Retention deleted them before they were consumed.",
-  skipped: "A seek skipped them.",
+  skipped: "A seek, a start at the end or a Kafka commit skipped them.",
   purged: "Their topic or queue was purged.",
   "dead-letters-purged": "They were dead letters, and were deleted on request.",
   "group-deleted": "Their group was deleted.",
