@@ -130,7 +130,7 @@ create_topic_call plan_topic(const exchange& call, resource& topic) {
   if (!topic.outcome.is_ok())
     return {};
   const auto least = default_replicas(call);
-  const auto retention = retention_of(configs, bounds.kafka);
+  const auto retention = retention_at_creation(configs, bounds.kafka);
   if (topic.partition_count == -1)
     topic.partition_count = static_cast<std::int32_t>(bounds.kafka.partitions);
   topic.replica_count = std::max(topic.replica_count, static_cast<std::int16_t>(least.replicas));

@@ -123,6 +123,15 @@ retention_settings retention_of(const config_map& configs, const kafka_limits& d
   return retention;
 }
 
+retention_settings retention_at_creation(config_map& configs, const kafka_limits& defaults) {
+  auto retention = retention_of(configs, defaults);
+  if (!is_kept_whole(configs) && config_number(config_value(configs, "retention.ms")) == 0) {
+    configs.erase("retention.ms");
+    retention.keep = retention.age = {};
+  }
+  return retention;
+}
+
 std::uint32_t min_in_sync_of(const config_map& configs) {
   return static_cast<std::uint32_t>(
       config_number(config_value(configs, "min.insync.replicas")).value_or(0));

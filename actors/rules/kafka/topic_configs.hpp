@@ -27,6 +27,10 @@ struct config_change {
 /// @pre here and below, `configs` has passed `apply_changes`
 [[nodiscard]] retention_settings retention_of(const config_map& configs,
                                               const kafka_limits& defaults);
+/// For a new topic, whose settings tools take from another's description. There `retention.ms=0`
+/// says that committed records are released, so it is removed from `configs` and drops nothing.
+[[nodiscard]] retention_settings retention_at_creation(config_map& configs,
+                                                       const kafka_limits& defaults);
 /// Whether the cleanup policy is compaction alone, so that retention deletes nothing.
 [[nodiscard]] bool is_kept_whole(const config_map& configs);
 /// 0: not set.

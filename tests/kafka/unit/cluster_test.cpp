@@ -62,6 +62,14 @@ TEST_CASE("retention drops unread records only where a setting asks for it") {
         retention_settings{5ms, 5ms});
 }
 
+TEST_CASE("a new topic with another's described retention of 0 drops no unread record") {
+  config_map described{{"retention.ms", "0"}, {"retention.bytes", "9"}};
+  CHECK(retention_at_creation(described, {.retain_age = 1h}) == retention_settings{0ms, 0ms, 9});
+  CHECK_FALSE(described.contains("retention.ms"));
+  config_map asked{{"retention.ms", "5"}};
+  CHECK(retention_at_creation(asked, {}) == retention_settings{5ms, 5ms});
+}
+
 TEST_CASE("settings are checked, and lists change by their items") {
   config_map configs;
   const auto change = [&configs](config_change one) {
