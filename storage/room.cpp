@@ -120,8 +120,8 @@ disk_pressure store_impl::measure_pressure() const {
   if (is_low(std::max(minimum, near_reserve)))
     return disk_pressure::full;
   // The trash gives way above the history's level, and must outlast what nobody can restore.
-  const bool is_short = is_low(2 * options_.history_free_min) &&
-                        (is_low(options_.history_free_min) || !trash().empty());
+  const bool is_short =
+      is_low(2 * options_.history_free_min) && (is_low(options_.history_free_min) || has_trash_);
   return is_short ? disk_pressure::low : disk_pressure::none;
 }
 

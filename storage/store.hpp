@@ -299,6 +299,8 @@ public:
   }
   /// The trash of all replicas, as of their newest checkpoints.
   [[nodiscard]] virtual std::vector<trash_usage> trash() const { return {}; }
+  /// While the node has a trash, history gives way earlier. Any thread may call it.
+  virtual void note_trash(trash_state /*now*/) {}
   /// A written checkpoint's dead letters, as another copy's `fill_letters` takes them. Starts at
   /// number `from` (the first is 0). Returns about `bytes_max` of bodies, and at least one letter
   /// if any is left. A letter whose body is not here is `removed`. Under a pin that was taken

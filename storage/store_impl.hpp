@@ -14,6 +14,7 @@
 #include "storage/state_db.hpp"
 #include "storage/store.hpp"
 
+#include <atomic>
 #include <cstdint>
 #include <future>
 #include <map>
@@ -112,6 +113,7 @@ public:
                                                    std::span<const message_offset> offsets,
                                                    std::size_t bytes_max) const override;
   std::vector<trash_usage> trash() const override;
+  void note_trash(trash_state now) override { has_trash_ = now == trash_state::in_use; }
   result<std::vector<letter_change>> checkpoint_letters(partition_id partition,
                                                         const checkpoint& of, std::size_t from,
                                                         std::size_t bytes_max) const override;
@@ -341,7 +343,8 @@ private:
   std::uint64_t active_entries_ = 0;
   std::map<copy_name, letter_index> letters_of_ended_;  ///< that may still be on the disk
   std::chrono::steady_clock::time_point ample_until_{}; ///< of `has_ample_room`
-  disk_pressure pressure_ = disk_pressure::none;        ///< at the last step of tidying
+  std::atomic<bool> has_trash_ = false;
+  disk_pressure pressure_ = disk_pressure::none; ///< at the last step of tidying
   bool is_active_judged_ = false; ///< nothing in the active generation has died since
   std::future<result<generation_ptr>> next_;
   std::optional<failure> poisoned_;

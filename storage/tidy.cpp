@@ -117,7 +117,7 @@ result<bool> store_impl::tidy_generations() {
       return std::ranges::any_of(sealed_, is_due);
     // One generation less may suffice to keep the other history: that shows once its files are
     // gone. The trash is not to pay for that wait.
-    return pressure_ == disk_pressure::full || sealed_.size() >= before || !trash().empty();
+    return pressure_ == disk_pressure::full || sealed_.size() >= before || has_trash_;
   }
   return pressure_ == disk_pressure::none ? result<bool>{false} : seal_if_dead();
 }

@@ -37,7 +37,7 @@ using transfers_ptr = std::shared_ptr<const letter_transfers>;
 struct partition_contents {
   std::uint64_t messages = 0, dead_letters = 0;
   std::uint64_t bytes = 0; ///< an estimate, with its trash
-  bool is_empty = false;   ///< it has none of these, no trash, and no publish under way
+  bool is_empty = false;   ///< it has none of these and no trash, and is now closed
 };
 
 /// PARTITION LEADER: leads one partition in one epoch, then ends.

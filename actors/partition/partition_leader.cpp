@@ -19,9 +19,6 @@ namespace waybill {
 
 namespace {
 
-/// For so long a partition that has told a deleting node that it is empty stays so.
-constexpr milliseconds deletion_awaited{5'000};
-
 leader_terms terms_of(const partition_leader_args& args) {
   WAYBILL_ASSERT(args.leading == args.record.current); // the epoch is the one that was claimed
   leader_terms terms{.partition = args.partition,
@@ -36,7 +33,8 @@ leader_terms terms_of(const partition_leader_args& args) {
                      .confirms = args.confirms,
                      .replicas = args.replicas,
                      .is_clustered = args.node->cluster.is_clustered,
-                     .pace = pace_of(args.node->cluster)};
+                     .pace = pace_of(args.node->cluster),
+                     .has_siblings = args.partitions > 1};
   for (const auto& each : args.peers)
     terms.peers.push_back({each.node, each.process, each.now});
   return terms;
@@ -134,22 +132,21 @@ private:
     });
   }
 
-  void publish(const publisher_actor& from, const publish_request& request) {
-    const auto at = now();
-    if (at.steady >= stays_empty_until_ || request.refused.code != ec::none)
-      return clients_.publish(served_.producers(at), from, request);
-    auto refused = request;
-    refused.refused = {ec::partition_offline, lead().subject() + " is being deleted; try again"};
-    clients_.publish(served_.producers(at), from, refused);
-  }
-
+  /// An empty partition is closed, so that it stays empty under any later leader too.
   caf::result<partition_contents> contents_to_delete() {
     if (!lead().has_begun() || lead().is_recovering())
       return to_error({ec::partition_offline, lead().subject() + " is recovering; repeat"});
-    const auto contents = contents_of(lead());
-    if (contents.is_empty)
-      stays_empty_until_ = now().steady + deletion_awaited;
-    return contents;
+    const auto found = contents_of(lead());
+    if (!found.is_empty)
+      return found;
+    return answer_surely<partition_contents>(
+        scope_.self, [&](answer_to<partition_contents> answer) {
+          served_.closing(now()).close(
+              {}, [answer = std::move(answer)](const result<close_result>& closed) {
+                answer(partition_contents{.is_empty =
+                                              closed && closed->verdict == close_verdict::closed});
+              });
+        });
   }
 
   caf::result<done> leave(consumer_id who, leaving how) {
@@ -219,7 +216,6 @@ private:
     });
   }
 
-  milliseconds stays_empty_until_ = milliseconds::min();
   leader_scope scope_;
   // The hosts of the rules.
   actor_disk<leader_pointer> disk_;
@@ -246,7 +242,7 @@ private:
 auto partition_leader_state::messages_of_clients() {
   return std::tuple{
       [this](atom::publish, const publisher_actor& from, const publish_request& request) {
-        publish(from, request);
+        clients_.publish(served_.producers(now()), from, request);
       },
       [this](atom::open, text producer, std::uint64_t instance, bool take_over, naming named,
              text user) {

@@ -43,20 +43,20 @@ struct trash_caller {
     std::size_t count = 1;
     for (const auto& each : topics)
       count += each->deletion ? 0 : each->partitions.size();
-    const auto one_told = after_all(count, [view, then](const result<void>&) { then(*view); });
+    const auto count_one = after_all(count, [view, then](const result<void>&) { then(*view); });
     for (const auto& topic : topics) {
       if (topic->deletion) {
         view->deleted.push_back(topic);
         continue;
       }
       for (std::uint32_t number = 0; number < topic->partitions.size(); ++number) {
-        const auto add = [view, topic, number, one_told](const result<trash_result>& told) {
-          if (!told)
-            view->parts.push_back({topic->name, number, {}, told.error()});
-          else if (!told->items.empty() || told->unclaimed > 0)
+        const auto add = [view, topic, number, count_one](const result<trash_result>& response) {
+          if (!response)
+            view->parts.push_back({topic->name, number, {}, response.error()});
+          else if (!response->items.empty() || response->unclaimed > 0)
             view->parts.push_back(
-                {topic->name, number, told->items, {ec::none, {}}, told->unclaimed});
-          one_told({});
+                {topic->name, number, response->items, {ec::none, {}}, response->unclaimed});
+          count_one({});
         };
         if (const auto& place = topic->partitions[number]; place.leader)
           when_answered<trash_result>(
@@ -65,7 +65,7 @@ struct trash_caller {
           add(place.why);
       }
     }
-    one_told({});
+    count_one({});
   }
 
   void list(const list_trash_call& request) const {
@@ -110,11 +110,11 @@ struct trash_caller {
            const std::function<void(const trash_result&)>& then) const {
     when_answered<trash_result>(
         session.self->request(leader, session.patience(), atom::trash_v, request),
-        [*this, then](const result<trash_result>& told) {
-          if (told)
-            then(*told);
+        [*this, then](const result<trash_result>& response) {
+          if (response)
+            then(*response);
           else
-            session.answer(call, told.error());
+            session.answer(call, response.error());
         });
   }
 
@@ -168,8 +168,10 @@ struct trash_caller {
                                   .user = request.user};
     ask(leader, restoring, [*this, item, is_dry = request.dry_run](const trash_result& done) {
       const bool has_more = !is_dry && done.remaining > 0;
-      // The leader tells only their sum, so the split is exact only if one step does it all.
-      const auto dead_letters = std::min(item.dead_letters, done.restored);
+      // The leader reports only their sum, so the split is exact only if one step does it all.
+      const bool are_appended =
+          item.cause == discard_cause::time_to_live || item.cause == discard_cause::length_limit;
+      const auto dead_letters = are_appended ? 0 : std::min(item.dead_letters, done.restored);
       session.answer(call, restored_part{done.restored - dead_letters, dead_letters, !item.is_exact,
                                          done.is_for_all_groups, has_more});
     });

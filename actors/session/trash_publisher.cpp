@@ -52,15 +52,17 @@ private:
     request.user = args_.request.user;
     when_answered<trash_result>(
         self_->request(args_.source.leader, timeout(), atom::trash_v, request),
-        [this, then](const result<trash_result>& told) {
-          if (told)
-            then(*told);
+        [this, then](const result<trash_result>& response) {
+          if (response)
+            then(*response);
           else
-            end(told.error());
+            end(response.error());
         });
   }
 
   void take(const trash_result& page) {
+    if (page.messages.empty() && page.remaining == 0 && args_.request.from == message_offset{})
+      return end(nothing_to_restore());
     done_ = {.may_repeat = !args_.item.is_exact, .has_more = page.remaining > 0, .next = page.next};
     const auto& most = args_.node->bounds.net;
     std::map<std::uint32_t, batch*> open;

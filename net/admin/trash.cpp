@@ -125,9 +125,14 @@ restore_report restore_from_trash(admin_api& client, const restore_request& requ
   restore_report report{request.topic, request.how.dry_run};
   for (auto& item : chosen_items(client, request)) {
     auto& outcome = report.items.emplace_back(restore_outcome{std::move(item)});
+    auto how = request.how;
+    if (outcome.item.partition && !request.to_topic.empty())
+      how.to = request.to_topic;
     try {
-      outcome.restored = client.restore(outcome.item, request.how);
+      outcome.restored = client.restore(outcome.item, how);
     } catch (const client_error& e) {
+      if (e.code() == ec::not_found && report.is_for_all_groups)
+        continue; // its messages have come back with those of an earlier item
       outcome.refusal = {e.code(), e.what()};
       ++report.refused;
       if (retry_can_help(e.code())) // each further item would wait as long

@@ -9,6 +9,7 @@ struct restore_request {
   std::string topic;
   std::string group{}, item{}; ///< empty: any
   restore_choice how{};
+  std::string to_topic{}; ///< if `how.to` names a queue, its topic
 };
 
 /// What became of one item, or would.

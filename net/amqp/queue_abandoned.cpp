@@ -43,8 +43,8 @@ task<result<close_verdict>> queue_desk::abandon(queue_ptr queue, close_wish unus
   co_return close_verdict::not_empty;
 }
 
-task<result<void>> queue_desk::replace_abandoned(queue_ptr abandoned, queue_record wish) {
-  if (wish.terms.is_stream)
+task<result<void>> queue_desk::replace_abandoned(queue_ptr abandoned, queue_record wanted) {
+  if (wanted.terms.is_stream)
     co_return failure{ec::topic_exists, named(*abandoned) + " still has dead letters: redrive or " +
                                             "purge them, or delete it, before declaring a stream"};
   auto unbound = co_await exchanges_.unbind_all(abandoned->id, unbinding::cleanup);
@@ -61,16 +61,17 @@ task<result<void>> queue_desk::replace_abandoned(queue_ptr abandoned, queue_reco
     purge.wish.before = waiting != nullptr ? waiting->before : message_offset{};
     purge.wish.only_look = false;
   }
-  wish.topic_number = abandoned->topic_number;
-  wish.stage = queue_stage::ready;
-  wish.in_memory = false;
-  wish.applied = "changing"; // so its leader's node sets the group, whatever happens here
-  wish.owed_below = queue_record::all_owed;
-  wish.before_exchanges = abandoned->before_exchanges;
-  const auto written = co_await records_.write(queue_key(wish.vhost, wish.name), to_text(wish));
+  wanted.topic_number = abandoned->topic_number;
+  wanted.stage = queue_stage::ready;
+  wanted.in_memory = false;
+  wanted.applied = "changing"; // so its leader's node sets the group, whatever happens here
+  wanted.owed_below = queue_record::all_owed;
+  wanted.before_exchanges = abandoned->before_exchanges;
+  const auto written =
+      co_await records_.write(queue_key(wanted.vhost, wanted.name), to_text(wanted));
   if (!written)
     co_return written.error();
-  const auto made = current(wish);
+  const auto made = current(wanted);
   if (!made)
     co_return result<void>{};
   std::vector<admin_call> calls;
@@ -78,8 +79,8 @@ task<result<void>> queue_desk::replace_abandoned(queue_ptr abandoned, queue_reco
     calls.emplace_back(purge);
   calls.push_back(policy_call(*made));
   for (const auto& each : calls) {
-    const auto told = co_await ask(made, each);
-    if (const auto* const why = failure_in(told); why && why->code != ec::unknown_topic)
+    const auto response = co_await ask(made, each);
+    if (const auto* const why = failure_in(response); why && why->code != ec::unknown_topic)
       co_return *why;
   }
   co_return result<void>{};

@@ -134,8 +134,8 @@ task<result<restored_item>> restore_topic(broker& all, frontend::client_context&
   if (!outcome)
     co_return outcome.error();
   const admin_call restoring = restore_topic_call{request};
-  const auto told = co_await ask_as(all, client, restoring);
-  if (const auto* const why = failure_in(told))
+  const auto response = co_await ask_as(all, client, restoring);
+  if (const auto* const why = failure_in(response))
     co_return *why;
   const auto topic = request.to.empty() ? request.topic : request.to;
   if (saved.queue && !request.dry_run) {
@@ -149,7 +149,7 @@ task<result<restored_item>> restore_topic(broker& all, frontend::client_context&
     co_return failure{ec::in_doubt, "the messages are back in topic " + topic +
                                         ", but the queue is not: declare it and its bindings (" +
                                         outcome.error().detail + ")"};
-  const auto& held = *std::get<topic_ptr>(told)->deletion;
+  const auto& held = *std::get<topic_ptr>(response)->deletion;
   co_return restored_item{topic, held.messages, held.dead_letters};
 }
 

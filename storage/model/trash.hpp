@@ -112,4 +112,7 @@ struct trash_usage {
 [[nodiscard]] std::string trash_topic_name(topic_id id);
 [[nodiscard]] bool is_trash_topic_name(std::string_view name);
 
+/// Of a whole node, deleted topics included.
+enum class trash_state : std::uint8_t { empty, in_use };
+
 } // namespace waybill

@@ -47,6 +47,20 @@ def a_consumer_that_starts_at_the_end_leaves_the_backlog(node: KafkaNode) -> Non
     must("the backlog does not depend on the trash", consumed(node, "watched", "billing", len(BACKLOG)) == BACKLOG)
 
 
+def so_does_one_beside_a_reader_that_commits_nothing(node: KafkaNode) -> None:
+    with_backlog(node, "peeked")
+    with contextlib.closing(brokers.consumer(node.address, "watcher", {"auto.offset.reset": "latest"})) as watcher:
+        watcher.subscribe(["peeked"])
+
+        def publish_and_poll() -> list[Any]:
+            node.waybill.call("publish", "peeked", "--body", "new")
+            return list(watcher.consume(1, 0.2))
+        [seen] = until("the watcher gets a new record", publish_and_poll)
+        must("somebody looks at it", len(brokers.read_partition(node.address, "peeked")) > len(BACKLOG))
+        until("it commits", lambda: brokers.try_commit(watcher, "peeked", [0], seen.offset() + 1))
+    must("the next group gets the backlog", consumed(node, "peeked", "billing", len(BACKLOG)) == BACKLOG)
+
+
 def a_commit_beyond_what_was_fetched_can_be_undone(node: KafkaNode) -> None:
     node.waybill.call("topic", "create", "jumped")
     commit(node, "jumped", "billing", 20)  # beyond the log
@@ -71,6 +85,18 @@ def so_can_one_after_a_restart(node: KafkaNode) -> None:
     must("the group gets them", brokers.take_and_commit(node.address, "billing", "restarted") == (0, BACKLOG[0]))
 
 
+def deleted_records_come_back_for_stopped_groups(node: KafkaNode) -> None:
+    with_backlog(node, "deleted")
+    for group in ("first", "second"):
+        commit(node, "deleted", group, 0)
+    brokers.delete_records(node.address, "deleted", len(BACKLOG))
+    node.waybill.call("trash", "restore", "deleted")  # the second item goes with the first
+    for group in ("first", "second"):
+        with contextlib.closing(brokers.consumer(node.address, group, {"auto.offset.reset": "latest"})) as member:
+            member.subscribe(["deleted"])
+            must("a member gets them", [value for _, value in brokers.values_of(brokers.take(member, len(BACKLOG)))] == BACKLOG)
+
+
 def purged_records_are_not_fetched(node: KafkaNode) -> None:
     with_backlog(node, "purged")
     commit(node, "purged", "billing", 0)
@@ -87,6 +113,14 @@ def keeping_covers_unread_records(node: KafkaNode) -> None:
     admin.alter_configs([resource])[resource].result()
     must("a group reads them", consumed(node, "accounts", "first", len(BACKLOG)) == BACKLOG)
     must("so does a later one", consumed(node, "accounts", "second", len(BACKLOG)) == BACKLOG)
+
+
+def so_does_keeping_for_longer(node: KafkaNode) -> None:
+    with_backlog(node, "longer", "--keep", "1ms")
+    node.waybill.call("topic", "set", "longer", "--keep", "2ms")  # the leader looks at retention now
+    node.waybill.call("topic", "set", "longer", "--keep", "1d")
+    must("a group reads them", consumed(node, "longer", "first", len(BACKLOG)) == BACKLOG)
+    must("so does a later one", consumed(node, "longer", "second", len(BACKLOG)) == BACKLOG)
 
 
 def a_purged_delayed_message_holds_nobody_up(node: KafkaNode) -> None:
@@ -133,8 +167,10 @@ def acknowledged_messages_do_not_return_through_kafka(node: KafkaNode) -> None:
 def main() -> None:
     with brokers.kafka_node(parse_bin(__doc__), "--delivery.timed-max=40", "--kafka.rebalance-delay=0ms") as node:
         brokers.run_cases(node, a_consumer_that_starts_at_the_end_leaves_the_backlog,
+                          so_does_one_beside_a_reader_that_commits_nothing,
                           a_commit_beyond_what_was_fetched_can_be_undone, so_can_one_after_a_restart,
-                          purged_records_are_not_fetched, keeping_covers_unread_records,
+                          deleted_records_come_back_for_stopped_groups,
+                          purged_records_are_not_fetched, keeping_covers_unread_records, so_does_keeping_for_longer,
                           a_purged_delayed_message_holds_nobody_up, settled_delayed_messages_leave_room_for_others,
                           an_idle_group_outlasts_a_restart_of_its_member,
                           acknowledged_messages_do_not_return_through_kafka)

@@ -15,22 +15,22 @@ discard_options history::draw_discard() {
 }
 
 void history::seek(hosted_leader& at, const std::string& group) {
-  auto& desk = at.served().groups(at.now());
+  auto& groups = at.served().groups(at.now());
   const auto end = at.rules().state().next_offset();
   if (s.time.chance(200)) {
     s.seen.saw("purge");
-    return desk.purge({s.time.chance(500) ? group : std::string{}, end, false, draw_discard()},
-                      [](const auto&) {});
+    return groups.purge({s.time.chance(500) ? group : std::string{}, end, false, draw_discard()},
+                        [](const auto&) {});
   }
   s.seen.saw("seek");
   const bool is_permanent = s.time.chance(4);
-  desk.seek(group,
-            {.where = s.time.chance(200) ? seek_target::kind::time : seek_target::kind::offset,
-             .offset = message_offset{s.time.below(end.value + 1)},
-             .at = at.now().wall - milliseconds{s.time.below(500)},
-             .for_good = is_permanent,
-             .user = is_permanent ? final_user : careful_user},
-            [](const auto&) {});
+  groups.seek(group,
+              {.where = s.time.chance(200) ? seek_target::kind::time : seek_target::kind::offset,
+               .offset = message_offset{s.time.below(end.value + 1)},
+               .at = at.now().wall - milliseconds{s.time.below(500)},
+               .for_good = is_permanent,
+               .user = is_permanent ? final_user : careful_user},
+              [](const auto&) {});
 }
 
 /// A restore in place would move the Kafka group back, which its reader takes for a lost commit.
@@ -59,7 +59,7 @@ void history::restore(hosted_leader& at, std::uint64_t item) {
       [this, &disk, item](const result<trash_result>& done) {
         demand(done || done.error().code != ec::damaged || disk.is_damaged(s.partition),
                "an item cannot be restored from a whole disk");
-        s.seen.saw("restore refused by a limit", !done && done.error().code == ec::queue_full);
+        s.seen.saw("restore refused by a limit", !done && done.error().code == ec::limit_reached);
         if (done && done->remaining > 0)
           s.time.after(milliseconds{1}, [this, item] {
             if (auto* const leads = who_leads(); leads != nullptr && !s.is_calm)

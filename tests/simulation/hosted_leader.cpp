@@ -31,7 +31,8 @@ leader_terms terms_of(const scene& s, const host& at, won_claim won,
           .min_in_sync = s.makes(mistake::commits_with_small_set) ? 1 : s.how.min_in_sync,
           .is_clustered = true,
           .peers = std::move(peers),
-          .pace = small_pace()};
+          .pace = small_pace(),
+          .has_siblings = s.how.broadcast};
 }
 
 std::string words_for(const group_record& record) {

@@ -1,5 +1,7 @@
 """A node and a cluster with the Kafka listener, and what tests do with python3-confluent-kafka again and again."""
 import contextlib
+import socket
+import struct
 import sys
 import tempfile
 from collections.abc import Callable, Iterable, Iterator
@@ -96,6 +98,16 @@ def audit_passes(waybill: CommandLine) -> None:
 def create_topic(address: str, topic: str, partitions: int = 1, settings: dict[str, str] | None = None) -> None:
     admin = AdminClient({"bootstrap.servers": address})
     admin.create_topics([NewTopic(topic, partitions, config=settings or {})], operation_timeout=60)[topic].result()
+
+
+def delete_records(leader: str, topic: str, before: int) -> None:
+    """Of partition 0. Debian's client has no call for it."""
+    name = topic.encode()
+    request = struct.pack(f">hhih ih{len(name)}s iiq i", 21, 0, 1, -1, 1, len(name), name, 1, 0, before, 60_000)
+    host, port = leader.split(":")
+    with socket.create_connection((host, int(port)), TIMEOUT) as connection, connection.makefile("rb") as answers:
+        connection.sendall(struct.pack(">i", len(request)) + request)
+        must("the records are deleted", answers.read(int.from_bytes(answers.read(4), "big"))[-2:] == b"\0\0")
 
 
 def produce(address: str, topic: str, records: Iterable[str | bytes | dict[str, Any]],

@@ -3,13 +3,15 @@
 
 Example: tests/system/deleted_topics_test.py --bin build/release/apps
 """
+import subprocess
 import sys
 import tempfile
+import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import LocalCluster  # noqa: E402
+from support.local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
 
 NUMBERS = [str(each) for each in range(200)]
@@ -25,7 +27,7 @@ def run(cluster: LocalCluster) -> None:
     cluster.call("topic", "create", "orders")
     cluster.call("publish", "orders", "--body", "new")
     cluster.act("start", "3")
-    [item] = cluster.objects("trash", "list")
+    [item] = cluster.objects("trash", "list", "orders")
     hidden = "waybill.trash." + item["item"].removeprefix("topic-")
     until("the node that was away keeps its replicas", lambda: all(
         len(each["in_sync"]) == 3 for each in cluster.objects("topic", "describe", hidden)[0]["partitions"]))
@@ -48,10 +50,43 @@ def run(cluster: LocalCluster) -> None:
     say("a deleted topic outlives failures and moves")
 
 
+def an_empty_topic_stays_empty_while_its_deletion_waits(cluster: LocalCluster) -> None:
+    cluster.call("topic", "create", "empty", "--replicas", "3")
+    cluster.await_in_sync()
+    cluster.act("pause", ZOOKEEPER)
+    with cluster.begin("--timeout", "60s", "topic", "delete", "empty", "--yes", stdout=subprocess.DEVNULL) as deletion:
+        confirmed, end = 0, time.monotonic() + 8
+        while (left := end - time.monotonic()) > 0:
+            time.sleep(min(left, 1))  # the outage is the fault under test
+            confirmed += cluster.try_call("--timeout", "500ms", "publish", "empty", "--body", "late")[0] == 0
+        cluster.act("resume", ZOOKEEPER)
+        deletion.wait()
+    until("it is deleted", lambda: "unknown_topic" in cluster.try_call("topic", "delete", "empty", "--yes", "--json")[1])
+    kept = sum(each["messages"] for each in cluster.objects("trash", "list") if each["topic"] == "empty")
+    must("whatever was confirmed meanwhile is in the trash", not confirmed or kept > 0, (confirmed, kept))
+    say("an empty topic stays empty while its deletion waits")
+
+
+def a_silent_leader_is_counted_later(cluster: LocalCluster) -> None:
+    cluster.call("topic", "create", "unheard")
+    cluster.call("publish", "unheard", lines=NUMBERS)
+    leader = cluster.await_in_sync()["unheard", 0]["leader"][-1]
+    other = cluster.servers[int(leader) % 3]
+    cluster.act("pause", leader)
+    cluster.call("--server", other, "topic", "delete", "unheard", "--yes")
+    cluster.act("resume", leader)
+    until("the trash has the right count", lambda: [each["messages"] for each in cluster.objects("trash", "list", "unheard")]
+          == [len(NUMBERS)])
+    cluster.call("trash", "empty", "unheard")
+    say("a silent leader is counted later")
+
+
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
     with tempfile.TemporaryDirectory(prefix="waybill-deleted-") as directory:
         with LocalCluster(binaries, Path(directory)) as cluster:
+            an_empty_topic_stays_empty_while_its_deletion_waits(cluster)
+            a_silent_leader_is_counted_later(cluster)
             run(cluster)
 
 

@@ -3,6 +3,7 @@
 
 Example: tests/system/messaging_cluster_test.py --bin build/release/apps
 """
+import os
 import subprocess
 import sys
 import tempfile
@@ -57,7 +58,8 @@ def run(cluster: LocalCluster) -> None:
 
 def a_late_partition_starts_with_the_instance(cluster: LocalCluster) -> None:
     for topic in ("running", "returning"):
-        cluster.call("topic", "create", topic, "--partitions", "3", "--replicas", "1", "--allow-single-replica", "--keep", "1h")
+        cluster.call("topic", "create", topic, "--partitions", "3", "--replicas", "1", "--allow-single-replica")
+        cluster.call("group", "set", topic, "other")
 
     def publish(topic: str, word: str) -> list[str]:
         lines = [f"{word}-{each}" for each in range(30)]
@@ -81,13 +83,15 @@ def a_late_partition_starts_with_the_instance(cluster: LocalCluster) -> None:
         must("a running instance gets what follows its start",
              publish("running", "after") == sorted(running.communicate()[0].split()))
     wanted = publish("returning", "after")
+    cluster.call("consume", "returning", "--group", "other", "--max", "60")
     found = sorted(cluster.call("consume", "returning", "--idle-exit", "1s", *INSTANCE).split())
-    must("so does one that subscribes again, as each take over HTTP does", found == wanted, found)
+    must("so does one that subscribes again, as each take over HTTP does, after the other group", found == wanted, found)
     say("a partition that was offline starts at the time of the subscription")
 
 
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
+    os.environ["WAYBILLD_DELIVERY_BROADCAST_GRACE"] = "1h"
     with tempfile.TemporaryDirectory(prefix="waybill-messaging-") as directory:
         with LocalCluster(binaries, Path(directory)) as cluster:
             run(cluster)

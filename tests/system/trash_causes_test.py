@@ -5,9 +5,8 @@ comes back is compared with what was confirmed.
 Example: tests/system/trash_causes_test.py --bin build/release/apps
 """
 import contextlib
+import functools
 import os
-import socket
-import struct
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -17,7 +16,7 @@ sys.dont_write_bytecode = True
 import pika  # type: ignore[import] # noqa: E402
 
 from support import kafka_brokers as brokers  # noqa: E402
-from support.checks import TIMEOUT, must, say, until  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 from support.kafka_brokers import KafkaCluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
 
@@ -32,6 +31,7 @@ class Discard:
     read: Callable[[], list[str]]
     before: Callable[[], object] = lambda: None
     options: tuple[str, ...] = ()
+    scope: tuple[str, ...] = ()
 
 
 def bodies(name: str) -> list[str]:
@@ -90,7 +90,7 @@ def over_kafka(cluster: KafkaCluster) -> list[Discard]:
                 return [value for _, value in brokers.values_of(brokers.take(member, COUNT))]
         return read
 
-    causes = ("start-at-end", "unfetched-commit", "delete-records")
+    causes = ("start-at-end", "unfetched-commit", "unverified-commit", "delete-records")
     for topic in causes:
         cluster.call("topic", "create", topic)
         if topic != "start-at-end":
@@ -98,36 +98,61 @@ def over_kafka(cluster: KafkaCluster) -> list[Discard]:
         brokers.produce(cluster.address, topic, bodies(topic))
     commit("start-at-end", COUNT)
     commit("unfetched-commit", COUNT)
-    name = b"delete-records"
-    request = struct.pack(f">hhih ih{len(name)}s iiq i", 21, 0, 1, -1, 1, len(name), name, 1, 0, COUNT, 60_000)
-    host, port = cluster.addresses[cluster.leader("delete-records")].split(":")
-    with socket.create_connection((host, int(port)), TIMEOUT) as connection, connection.makefile("rb") as answers:
-        connection.sendall(struct.pack(">i", len(request)) + request)
-        must("the records are deleted", answers.read(int.from_bytes(answers.read(4), "big"))[-2:] == b"\0\0")
+    leader = cluster.leader("unverified-commit")
+    cluster.act("kill", leader)
+    commit("unverified-commit", COUNT)
+    cluster.act("start", leader)
+    brokers.delete_records(cluster.addresses[cluster.leader("delete-records")], "delete-records", COUNT)
     return [Discard(topic, topic, reader(topic)) for topic in causes]
 
 
-def amqp_channel(cluster: KafkaCluster) -> Any:
+def amqp_channel(cluster: KafkaCluster, vhost: str = "/") -> Any:
     host, port = cluster.amqp_addresses()["1"].split(":")
-    channel = pika.BlockingConnection(pika.ConnectionParameters(host, int(port))).channel()
+    channel = pika.BlockingConnection(pika.ConnectionParameters(host, int(port), vhost)).channel()
     channel.confirm_delivery()
     return channel
 
 
-def over_amqp(cluster: KafkaCluster) -> list[Discard]:
-    def reader(queue: str) -> Callable[[], list[str]]:
-        def read() -> list[str]:
-            own = amqp_channel(cluster)
-            return [until("a message comes", lambda: own.basic_get(queue, auto_ack=True)[2]).decode() for _ in range(COUNT)]
-        return read
+def queue_reader(cluster: KafkaCluster, queue: str, vhost: str = "/") -> Callable[[], list[str]]:
+    def read() -> list[str]:
+        own = amqp_channel(cluster, vhost)
+        return [until("a message comes", lambda: own.basic_get(queue, auto_ack=True)[2]).decode() for _ in range(COUNT)]
+    return read
 
+
+def declare_and_fill(channel: Any, queue: str, **options: Any) -> None:
+    channel.queue_declare(queue, durable=True, **options)
+    for body in bodies(queue):
+        channel.basic_publish("", queue, body)
+
+
+def with_their_queues(cluster: KafkaCluster) -> list[Discard]:
+    cluster.call("amqp", "vhost", "create", "shop")
+    channel = amqp_channel(cluster, "shop")
+    declare_and_fill(channel, "q-in-shop")
+    channel.connection.close()
+    cluster.call("amqp", "vhost", "delete", "shop", "--yes")
+
+    channel = amqp_channel(cluster)
+    declare_and_fill(channel, "q-unused")
+    cluster.call("amqp", "policy", "set", "unused", "^q-unused$", '{"expires": 1000}', "--yes")
+    declare_and_fill(channel, "q-auto", auto_delete=True)
+    channel.basic_qos(prefetch_count=1)
+    channel.basic_cancel(channel.basic_consume("q-auto", lambda *_: None))
+    declare_and_fill(channel, "q-owned", exclusive=True, arguments={"x-dead-letter-exchange": "amq.direct"})  # so it is stored
+    channel.connection.close()
+    return [Discard("vhost-deleted", "q-in-shop", queue_reader(cluster, "q-in-shop", "shop"), scope=("--vhost", "shop")),
+            *(Discard(cause, queue, queue_reader(cluster, queue)) for cause, queue in (
+                ("queue-expired", "q-unused"), ("auto-delete", "q-auto"), ("connection-closed", "q-owned")))]
+
+
+def over_amqp(cluster: KafkaCluster) -> list[Discard]:
+    reader = functools.partial(queue_reader, cluster)
     channel = amqp_channel(cluster)
     queues: dict[str, dict[str, int]] = {"q-purged": {}, "q-deleted": {}, "q-ttl": {"x-message-ttl": 1},
                                          "q-limit": {"x-max-length": 0}}
     for queue, arguments in queues.items():
-        channel.queue_declare(queue, durable=True, arguments=arguments)
-        for body in bodies(queue):
-            channel.basic_publish("", queue, body)
+        declare_and_fill(channel, queue, arguments=arguments)
     channel.queue_purge("q-purged")
     channel.queue_delete("q-deleted")
     channel.connection.close()
@@ -139,14 +164,22 @@ def over_amqp(cluster: KafkaCluster) -> list[Discard]:
 
 
 def is_in_trash(cluster: KafkaCluster, discard: Discard) -> bool:
-    items = [each for each in cluster.objects("trash", "list", discard.name) if each["cause"] == discard.cause]
+    items = [each for each in cluster.objects("trash", "list", discard.name, *discard.scope) if each["cause"] == discard.cause]
     return bool(sum(each["messages"] + each["dead_letters"] for each in items) == COUNT)
+
+
+def move_to_new_replicas(cluster: KafkaCluster, topic: str) -> None:
+    """No replica that saw the discard is left."""
+    for nodes in ("1,2", "2,3", "1,3", "1,2"):
+        cluster.call("partition", "move", topic, "0", "--to", nodes)
+        cluster.await_in_sync()
 
 
 def main() -> None:
     os.environ["WAYBILLD_PARTITIONS_RETENTION_INTERVAL"] = "200ms"
     with brokers.kafka_cluster(parse_bin(__doc__)) as cluster:
-        discards = by_requests(cluster) + by_settings(cluster) + over_kafka(cluster) + over_amqp(cluster)
+        discards = [each for some in (over_kafka, by_requests, by_settings, over_amqp, with_their_queues)
+                    for each in some(cluster)]
         for each in discards:
             until(f"{each.name} is in the trash", lambda: is_in_trash(cluster, each),
                   details=lambda: cluster.call("trash", "list"))
@@ -160,8 +193,10 @@ def main() -> None:
                                                  for each in cluster.partitions().values()))
             cluster.act("start", node)
         cluster.await_in_sync()
+        move_to_new_replicas(cluster, "purge")
+        move_to_new_replicas(cluster, "letters")
         for each in discards:
-            cluster.call("trash", "restore", each.name, *each.options)
+            cluster.call("trash", "restore", each.name, *each.scope, *each.options)
             got = each.read()
             must(f"{each.name}: what was confirmed comes back, in order", got == bodies(each.name), got)
             say(f"{each.cause}: {len(got)} of {COUNT} are back")

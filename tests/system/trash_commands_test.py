@@ -146,6 +146,18 @@ def a_queue_comes_back_as_a_queue(cli: CommandLine, amqp_port: int) -> None:
     say("a queue comes back as a queue")
 
 
+def a_target_is_in_the_same_virtual_host(cli: CommandLine) -> None:
+    cli.call("amqp", "vhost", "create", "shop")
+    for name, vhost in (("jobs", "shop"), ("spare-jobs", "shop"), ("spare-jobs", "/")):
+        cli.call("amqp", "declare", "queue", name, "--vhost", vhost)
+    topics = {each["name"]: each["topic"] for each in cli.objects("amqp", "queues", "--vhost", "shop")}
+    cli.call("publish", topics["jobs"], lines=NUMBERS)
+    cli.call("topic", "purge", topics["jobs"], "--yes")
+    cli.call("trash", "restore", "jobs", "--vhost", "shop", "--to", "spare-jobs")
+    must("its own queue has them", take(cli, topics["spare-jobs"], len(NUMBERS), "queue") == NUMBERS)
+    say("a target is in the same virtual host")
+
+
 def a_backup_has_the_trash(cli: CommandLine, binaries: Path, work: Path) -> None:
     fill(cli, "bills")
     cli.call("topic", "delete", "bills", "--yes")
@@ -178,6 +190,7 @@ def main() -> None:
             a_queue_comes_back_as_a_queue(cli, amqp_port)
             a_backup_has_the_trash(cli, binaries, work)
             items_of_partitions_come_back(cli, http)
+            a_target_is_in_the_same_virtual_host(cli)
             grants_of_the_former_name_apply(cli, binaries, port)
             must("the books balance", cli.audit()[0] == 0)
             node.stop()

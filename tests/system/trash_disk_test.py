@@ -78,9 +78,9 @@ def main() -> None:
         channel = pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", amqp_port)).channel()
         channel.confirm_delivery()
         channel.queue_declare("expiring", durable=True, arguments={"x-message-ttl": 1})
-        for story in (routine_gives_way_first, purges_give_way):
-            story(cli, channel)
-            say(story.__name__.replace("_", " "))
+        for case in (routine_gives_way_first, purges_give_way):
+            case(cli, channel)
+            say(case.__name__.replace("_", " "))
         log = (work / "node.log").read_text()
         must("the disk was never full", "disk-full" not in log, log[-2000:])
         must("the books balance", cli.audit()[0] == 0)

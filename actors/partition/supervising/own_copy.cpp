@@ -157,7 +157,8 @@ void own_copy::begin_leader(won_claim won) {
                              .confirms = topic_.record.confirms,
                              .replicas = topic_.record.replicas,
                              .peers = {},
-                             .applied = std::move(won.applied)};
+                             .applied = std::move(won.applied),
+                             .partitions = topic_.record.partitions};
   for (const auto& [node, each] : all_.peers.news_for_leaders())
     args.peers.push_back(each);
   leader_ = spawn_partition_leader(scope_.self->system(), std::move(args));

@@ -26,6 +26,13 @@ trash_usage usage_of(const deleted_topic& topic) {
            .discarded = topic.deleted}};
 }
 
+topic_deletion with_contents(topic_deletion why, const partition_contents& sum) {
+  why.messages = sum.messages;
+  why.dead_letters = sum.dead_letters;
+  why.bytes = sum.bytes;
+  return why;
+}
+
 } // namespace
 
 topic_trash::topic_trash(partition_supervisor_state& all) : all_{all} {
@@ -75,7 +82,6 @@ topic_list topic_trash::list() {
 
 // ---- Into the trash -----------------------------------------------------------------------------
 
-/// A partition whose leader does not answer may hold anything, so its topic is kept.
 void topic_trash::remove(const std::string& name, const topic_removal& how,
                          answer_to<void> answer) {
   auto* const t = all_.topics.find(name);
@@ -87,28 +93,79 @@ void topic_trash::remove(const std::string& name, const topic_removal& how,
       return all_.desk.remove(name, std::move(answer));
     return all_.desk.remove_exactly(name, {how.id}, std::move(answer));
   }
-  const auto why = std::make_shared<topic_deletion>(how.why);
-  const auto one_told = after_all(t->partitions.size(), [this, name, id = t->record.id, why,
-                                                         answer](const result<void>& all_empty) {
-    if (all_empty)
-      all_.desk.remove_exactly(name, {id}, answer);
+  const auto topic = all_.topics.view_of(*t);
+  if (node.coordinator_up)
+    return close_or_keep(topic, how.why, answer);
+  // A deletion that cannot be recorded must not leave the empty partitions closed.
+  all_.scope.get(topic_key(name), [this, topic, how, answer](const result<versioned_record>& read) {
+    if (read)
+      close_or_keep(topic, how.why, answer);
     else
-      move_in(name, id, *why, answer);
+      answer(read.error());
   });
-  const auto add = [why, one_told](const result<partition_contents>& held) {
+}
+
+/// A partition whose leader does not answer may hold anything, so its topic is kept.
+void topic_trash::close_or_keep(const topic_ptr& topic, const topic_deletion& deletion,
+                                const answer_to<void>& answer) {
+  count(*topic, [this, topic, deletion, answer](const partition_contents& sum,
+                                                const result<void>& counted) {
+    if (counted && sum.is_empty)
+      return all_.desk.remove_exactly(topic->name, {topic->id}, answer);
+    move_in(topic->name, topic->id, with_contents(deletion, sum),
+            [this, topic, counted, answer](const result<void>& moved) {
+              if (!counted)
+                uncounted_.insert(topic->id);
+              if (moved)
+                answer(moved);
+              else
+                reopen(*topic, [answer, moved](const result<void>&) { answer(moved); });
+            });
+  });
+}
+
+void topic_trash::count(const topic_view& topic, const contents_handler& then) {
+  const auto sum = std::make_shared<partition_contents>(partition_contents{.is_empty = true});
+  const auto count_one =
+      after_all(topic.partitions.size(), [sum, then](const result<void>& all) { then(*sum, all); });
+  const auto add = [sum, count_one](const result<partition_contents>& held) {
     if (!held)
-      return one_told(held.error());
-    why->messages += held->messages;
-    why->dead_letters += held->dead_letters;
-    why->bytes += held->bytes;
-    one_told(held->is_empty ? result<void>{} : failure{ec::not_allowed, "it is not empty"});
+      return count_one(held.error());
+    sum->messages += held->messages;
+    sum->dead_letters += held->dead_letters;
+    sum->bytes += held->bytes;
+    sum->is_empty = sum->is_empty && held->is_empty;
+    count_one({});
   };
-  for (const auto& place : all_.topics.view_of(*t)->partitions)
+  for (const auto& place : topic.partitions)
     if (place.leader)
       when_answered<partition_contents>(
           all_.scope.self->request(place.leader, contents_timeout, atom::remove_v), add);
     else
       add(place.why);
+}
+
+/// A count that is too low would make a user give the topic up.
+void topic_trash::count_again() {
+  for (const auto id : std::exchange(uncounted_, {})) {
+    auto* const t = all_.topics.find(id);
+    if (!t || !t->is_in_trash() || t->record.deleted)
+      continue;
+    const auto retry = [this, id](const result<void>& done) {
+      if (!done)
+        uncounted_.insert(id);
+    };
+    count(*all_.topics.view_of(*t),
+          [this, id, retry](const partition_contents& sum, const result<void>& counted) {
+            if (!counted)
+              return retry(counted);
+            const auto correct = [sum](topic_record& r) {
+              if (r.deletion)
+                r.deletion = with_contents(*r.deletion, sum);
+            };
+            all_.desk.change_record(trash_topic_name(id), id, correct, retry);
+          });
+  }
 }
 
 void topic_trash::move_in(const std::string& name, topic_id id, const topic_deletion& why,
@@ -141,7 +198,7 @@ void topic_trash::handle(const deleted_topic_request& request, answer_to<topic_p
 
 void topic_trash::refuse_missing(const deleted_topic_request& request,
                                  const answer_to<topic_ptr>& answer) {
-  if (!all_.topics.is_listed())
+  if (!all_.topics.is_listed() || all_.recall.has_strangers())
     return answer(all_.topics.unknown(request.topic));
   all_.scope.get(departures_key, [request, answer](const result<versioned_record>& notes) {
     answer(notes ? failure{ec::not_found, why_not_in_trash(notes->value, request.topic, request.id)}
@@ -164,17 +221,20 @@ void topic_trash::restore(const topic_ptr& deleted, const deleted_topic_request&
   for (const auto& place : deleted->partitions)
     if (!place.leader && !place.out_of_service)
       return answer(failure{ec::partition_offline, place.why.detail});
-  const auto one_open =
-      after_all(deleted->partitions.size(), [this, deleted, to, answer](const result<void>& all) {
-        if (all)
-          all_.renames.rename({deleted->id, deleted->name, to, {}}, answer);
-        else if (all.error().code == ec::unknown_topic) // the leader from before the deletion
-          answer(failure{ec::partition_offline, "the topic is still being deleted; try again"});
-        else
-          answer(all);
-      });
+  reopen(*deleted, [this, deleted, to, answer](const result<void>& all) {
+    if (all)
+      all_.renames.rename({deleted->id, deleted->name, to, {}}, answer);
+    else if (all.error().code == ec::unknown_topic) // the leader from before the deletion
+      answer(failure{ec::partition_offline, "the topic is still being deleted; try again"});
+    else
+      answer(all);
+  });
+}
+
+void topic_trash::reopen(const topic_view& topic, const answer_to<void>& answer) {
+  const auto one_open = after_all(topic.partitions.size(), answer);
   const trash_request reopening{.what = trash_request::kind::reopen};
-  for (const auto& place : deleted->partitions)
+  for (const auto& place : topic.partitions)
     if (place.leader)
       when_answered<trash_result>(
           all_.scope.self->request(place.leader, all_.scope.patience(), atom::trash_v, reopening),
@@ -192,6 +252,7 @@ void topic_trash::look() {
     return;
   all_.scope.self->delayed_send(all_.scope.self, trash_look_every, atom::tidy_v);
   all_.renames.look();
+  count_again();
   evict();
 }
 
@@ -214,6 +275,7 @@ void topic_trash::evict() {
     return all_.topics.in_trash().contains(each.partition.topic);
   });
   report(usage, topics);
+  node.data->note_trash(topics.empty() && usage.empty() ? trash_state::empty : trash_state::in_use);
   if (!node.coordinator_up)
     topics.clear();
   const auto asked_before = std::exchange(asked_, {});

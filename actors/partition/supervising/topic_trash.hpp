@@ -32,14 +32,23 @@ public:
   void look();
 
 private:
+  /// Gets the sum of the partitions that have answered, and whether all have.
+  using contents_handler = std::function<void(const partition_contents&, const result<void>&)>;
+
   [[nodiscard]] milliseconds keep_of(const topic_record& record) const;
   [[nodiscard]] disk_space disk() const;
   [[nodiscard]] std::vector<deleted_topic> staying() const;
   [[nodiscard]] deleted_topic summary_of(const known_topic_state& t) const;
+  void close_or_keep(const topic_ptr& topic, const topic_deletion& deletion,
+                     const answer_to<void>& answer);
+  /// Closes the empty partitions.
+  void count(const topic_view& topic, const contents_handler& then);
+  void count_again();
   void move_in(const std::string& name, topic_id id, const topic_deletion& why,
                const answer_to<void>& answer);
   void restore(const topic_ptr& deleted, const deleted_topic_request& request,
                const answer_to<void>& answer);
+  void reopen(const topic_view& topic, const answer_to<void>& answer);
   void refuse_missing(const deleted_topic_request& request, const answer_to<topic_ptr>& answer);
   void evict();
   void report(const std::vector<trash_usage>& items,
@@ -52,7 +61,8 @@ private:
   void note(const std::vector<departure>& leaving, const std::function<void()>& then);
 
   partition_supervisor_state& all_;
-  std::set<topic_id> leaving_;                             ///< this node is deleting them for good
+  std::set<topic_id> leaving_;   ///< this node is deleting them for good
+  std::set<topic_id> uncounted_; ///< this node deleted them while a leader did not answer
   std::set<std::pair<partition_id, std::uint64_t>> asked_; ///< items that the last look evicted
   std::size_t evicting_ = 0;                               ///< requests under way
   std::uint64_t evictions_ = 0;

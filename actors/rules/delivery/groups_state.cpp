@@ -441,10 +441,10 @@ void groups_state::apply(const retention_record& r, groups_listener* listener) {
   me.transactions.expire(dropped.end);
   me.settled_by_all.add(dropped);
   me.dropped_below = std::max(me.dropped_below, dropped.end);
+  if (r.kept_from && (!me.kept_from || r.keeps_unread))
+    me.begin_keeping(r);
   if (!r.kept_from)
     me.kept_from.reset();
-  else if (!me.kept_from)
-    me.begin_keeping(r);
   else
     me.kept_from = std::max({*me.kept_from, std::min(*r.kept_from, me.next), dropped.end});
   me.unkept.remove({message_offset{}, me.kept_from.value_or(me.next)});

@@ -98,6 +98,8 @@ struct leader_terms {
   bool is_clustered = false;
   std::vector<peer_sight> peers{};
   replication_pace pace{};
+  /// Its topic has other partitions, in which a broadcast may have started without this one.
+  bool has_siblings = false;
 };
 
 } // namespace waybill

@@ -158,6 +158,8 @@ void fetch_handler::find(const offset_query& query, const time_searcher& search,
     return answer(*why);
   const auto first = log_start_of(context_.groups());
   const auto end = query.ignores_times ? decided_end() : high_watermark();
+  if (query.what == offset_query::kind::latest)
+    history_.note_end(end);
   if (query.what == offset_query::kind::earliest || query.what == offset_query::kind::latest)
     return answer(found_offset{query.what == offset_query::kind::earliest ? first : end});
   const auto& keeper = context_.lead().state().keeper();
@@ -189,7 +191,8 @@ void fetch_handler::discard(message_offset before, const discard_options& option
   if (context_.retention().keep > milliseconds{0})
     record.kept_from = record.dropped_below;
   record.discard = context_.discarding(discard_cause::delete_records, options);
-  record.keeps_unread = record.kept_from && context_.has_version_0_3();
+  record.keeps_unread =
+      record.kept_from && !context_.groups().kept_from() && context_.has_version_0_3();
   context_.append(entry_kind::retention, record, [this, answer](const result<applied_entry>& done) {
     answer(done ? result<found_offset>{found_offset{log_start_of(context_.groups())}}
                 : done.error());

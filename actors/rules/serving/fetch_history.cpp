@@ -23,14 +23,22 @@ offset_range add_bounded(offset_set& to, offset_range range) {
 } // namespace
 
 void fetch_history::leads() {
-  unknown_.add({message_offset{}, context_.lead().state().next_offset()});
+  since_start_.end = context_.lead().state().next_offset();
+  unknown_.add({message_offset{}, since_start_.end});
+}
+
+void fetch_history::note_end(message_offset end) {
+  since_start_.end = std::max(since_start_.end, end);
+  for (auto& [group, each] : since_creation_)
+    each.end = std::max(each.end, end);
 }
 
 void fetch_history::note_fetch(offset_range offsets) {
-  if (const auto forgotten = add_bounded(fetched_, offsets); forgotten.first < forgotten.end)
+  if (const auto forgotten = add_bounded(since_start_.fetched, offsets);
+      forgotten.first < forgotten.end)
     unknown_.add({message_offset{}, forgotten.end});
   for (auto& [group, each] : since_creation_)
-    add_bounded(each, offsets);
+    add_bounded(each.fetched, offsets);
 }
 
 /// A member that goes on from its own position must not acknowledge what was just brought back.
@@ -46,7 +54,7 @@ void fetch_history::applied(const entry& /*e*/, const applied_entry& changes,
     return;
   const offset_range again{context_.groups().first_unsettled(record->group, {}),
                            record->purged.empty() ? message_offset{} : record->purged.back().end};
-  fetched_.remove(again);
+  since_start_.fetched.remove(again);
   unknown_.remove(again);
 }
 
@@ -63,18 +71,25 @@ fetch_history::doubt fetch_history::check_commit(const std::string& group,
   const offset_range open{std::min(groups.first_unsettled(group, {}), reopened), end};
   const auto own = since_creation_.find(group);
   const bool is_known = own != since_creation_.end();
-  const auto outside = common(covered, (is_known ? own->second : fetched_).outside(open));
+  const auto& sent = is_known ? own->second : since_start_;
+  const auto outside = common(covered, sent.fetched.outside(open));
   offset_set doubted{unsettled_in(groups, group, outside)};
   if (reopened < end)
     for (const auto& each : common(outside, {{reopened, end}}))
       doubted.add(each);
-  const auto unfetched = doubted.ranges();
-  if (unfetched.empty())
-    return {};
   // What lies before a proven jump was jumped over too.
-  if (!is_known && without(unfetched, unknown_.inside(open)).empty())
-    return {discard_cause::unverified_commit, unfetched};
-  return {position ? discard_cause::unfetched_commit : discard_cause::start_at_end, unfetched};
+  const bool has_jumped =
+      is_known ? !doubted.empty() : !without(doubted.ranges(), unknown_.inside(open)).empty();
+  // A new group may have started at the end, while another client fetched the earlier messages.
+  if (!position && open.first < sent.end)
+    for (const auto& each : unsettled_in(groups, group, common(covered, {{open.first, sent.end}})))
+      doubted.add(each);
+  if (doubted.empty())
+    return {};
+  if (!has_jumped)
+    return {discard_cause::unverified_commit, doubted.ranges()};
+  return {position ? discard_cause::unfetched_commit : discard_cause::start_at_end,
+          doubted.ranges()};
 }
 
 } // namespace waybill

@@ -17,6 +17,8 @@ public:
 
   /// An answer has taken a client from the first of these offsets to their end.
   void note_fetch(offset_range offsets);
+  /// A client has asked for the end of the log, perhaps to start there.
+  void note_end(message_offset end);
   /// The group's members have read nothing so far: only later fetches count for its first commit.
   void note_new_group(const std::string& group) { since_creation_.try_emplace(group); }
 
@@ -35,10 +37,16 @@ private:
   void leads() override;
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
 
+  /// What clients were sent during some period.
+  struct responses {
+    offset_set fetched;
+    message_offset end; ///< the highest that was reported
+  };
+
   const desk_context& context_;
-  offset_set fetched_;
+  responses since_start_;
   offset_set unknown_; ///< an earlier leader may have sent these, or this one long ago
-  std::map<std::string, offset_set> since_creation_; ///< for groups without a commit
+  std::map<std::string, responses> since_creation_; ///< for groups without a commit
 };
 
 } // namespace waybill

@@ -17,23 +17,24 @@ struct group_desk::purging {
   answer_to<purge_result> answer;
 
   /// The result of the group that is being purged.
-  purged_group& told() {
+  purged_group& current() {
     if (result.groups.empty() || result.groups.back().group != groups.back())
       result.groups.push_back({groups.back()});
     return result.groups.back();
   }
 };
 
-void group_desk::purge(const purge_wish& wish, answer_to<purge_result> answer) {
+void group_desk::purge(const purge_wish& request, answer_to<purge_result> answer) {
   auto& lead = context_.lead();
-  if (const auto why = wish.group.empty() ? lead.refusal() : context_.refusal_for(wish.group))
+  if (const auto why = request.group.empty() ? lead.refusal() : context_.refusal_for(request.group))
     return answer(*why);
   const auto work = std::make_shared<purging>();
-  work->only_look = wish.only_look;
-  work->is_for_all = wish.group.empty();
-  work->terms = context_.discarding(discard_cause::purge, wish.discard);
-  work->result.before = std::min(wish.before, lead.state().next_offset());
-  work->groups = wish.group.empty() ? context_.groups().group_names() : std::vector{wish.group};
+  work->only_look = request.only_look;
+  work->is_for_all = request.group.empty();
+  work->terms = context_.discarding(discard_cause::purge, request.discard);
+  work->result.before = std::min(request.before, lead.state().next_offset());
+  work->groups =
+      request.group.empty() ? context_.groups().group_names() : std::vector{request.group};
   std::ranges::reverse(work->groups);
   work->answer = std::move(answer);
   if (work->groups.empty())
@@ -48,12 +49,12 @@ void group_desk::purge_next(const purging_ptr& work) {
     if (!effect)
       continue; // the group was removed meanwhile
     effect->record.discard = work->terms;
-    auto& told = work->told();
-    effect->record.discard.joins = told.messages > 0; // a further part of the same purge
-    told.skipped = std::max(told.skipped, effect->skipped);
-    told.in_hand = effect->in_hand;
+    auto& counts = work->current();
+    effect->record.discard.joins = counts.messages > 0; // a further part of the same purge
+    counts.skipped = std::max(counts.skipped, effect->skipped);
+    counts.in_hand = effect->in_hand;
     if (work->only_look || effect->record.purged.empty()) {
-      told.messages += effect->messages;
+      counts.messages += effect->messages;
       continue;
     }
     context_.append(entry_kind::group, effect->record,
@@ -61,7 +62,7 @@ void group_desk::purge_next(const purging_ptr& work) {
                       if (!outcome)
                         return work->answer(outcome.error());
                       if (const auto done = effect_of(*outcome))
-                        work->told().messages += done->skipped;
+                        work->current().messages += done->skipped;
                       purge_next(work); // one record may not have held all of it
                     });
     return context_.leases().appended(effect->record);

@@ -1,7 +1,10 @@
 // When a leader looks at retention, and what it appends for it.
 #include "actors/rules/serving/retention_watch.hpp"
 
+#include "actors/rules/delivery/offset_reading.hpp"
+
 #include <algorithm>
+#include <utility>
 
 namespace waybill {
 
@@ -31,11 +34,37 @@ void retention_watch::set(const retention_settings& settings) {
 void retention_watch::look() {
   if (!context_.lead().is_leading())
     return;
+  if (!grace_until_ || is_in_grace_)
+    look_at_grace();
   // With retention off, one more entry must say that settled messages are kept no longer.
-  if (!is_dropping_ && (!settings().is_off() || context_.groups().kept_from()))
+  if (!is_dropping_ && (is_in_grace_ || !settings().is_off() || context_.groups().kept_from()))
     look_at_retention();
   if (!is_letting_go_)
     let_go_of_skipped();
+}
+
+/// A broadcast instance that started while the partition had no leader has no group here yet, so
+/// nothing else keeps its messages once the other groups have settled them.
+void retention_watch::look_at_grace() {
+  auto& lead = context_.lead();
+  const auto now = context_.time().steady;
+  if (!grace_until_) {
+    const bool is_first_leader = lead.log().last().index <= log_index{1};
+    const bool is_needed = lead.terms().is_clustered && lead.terms().has_siblings &&
+                           !is_first_leader && context_.has_version_0_3();
+    grace_until_ = now + (is_needed ? context_.bounds().delivery.broadcast_grace : milliseconds{0});
+  }
+  if (std::exchange(is_in_grace_, now < *grace_until_) && !is_in_grace_)
+    looked_at_.reset();
+  if (is_in_grace_)
+    lead.wake_at(*grace_until_);
+}
+
+retention_settings retention_watch::with_grace() const {
+  auto all = settings();
+  if (is_in_grace_)
+    all.keep = std::max(all.keep, context_.bounds().delivery.broadcast_grace);
+  return all;
 }
 
 void retention_watch::look_at_retention() {
@@ -48,7 +77,10 @@ void retention_watch::look_at_retention() {
   lead.wake_at(*looked_at_ + interval);
   if (!is_due) // a full disk is no obstacle: this entry makes room
     return;
-  auto seen = lead.state().keeper().look(settings(), context_.groups().kept_from(), now.wall);
+  const auto& groups = context_.groups();
+  const auto unread =
+      context_.has_version_0_3() ? std::optional{first_unread(groups)} : std::nullopt;
+  auto seen = lead.state().keeper().look(with_grace(), groups.kept_from(), now.wall, unread);
   context_.tell(&partition_observer::endangered, seen.endangered_below);
   if (!seen.change)
     return;
@@ -56,8 +88,6 @@ void retention_watch::look_at_retention() {
     seen.change->discard = context_.discarding(
         discard_cause::retention,
         {.cause = discard_cause::retention, .setting = maximum_retention_text(settings())});
-  seen.change->keeps_unread =
-      context_.has_version_0_3() && seen.change->kept_from && !context_.groups().kept_from();
   is_dropping_ = true;
   context_.append(entry_kind::retention, *seen.change,
                   [this](const result<applied_entry>&) { is_dropping_ = false; });

@@ -20,11 +20,15 @@ public:
   void look();
 
 private:
+  [[nodiscard]] retention_settings with_grace() const;
+  void look_at_grace();
   void look_at_retention();
   void let_go_of_skipped();
 
   desk_context& context_;
-  std::optional<milliseconds> looked_at_;            ///< under these settings
+  std::optional<milliseconds> looked_at_;   ///< under these settings
+  std::optional<milliseconds> grace_until_; ///< none: it has not led yet
+  bool is_in_grace_ = false;
   bool is_dropping_ = false, is_letting_go_ = false; ///< an entry for it is not committed yet
 };
 

@@ -118,8 +118,8 @@ std::optional<failure> trash_handler::objection_to_restore(const item& of) const
   if (const auto most = context_.retention().bytes;
       most > 0 && !is_in_place &&
       entry.bytes + state.keeper().bytes_from(first_unread(state.groups())) > most)
-    return failure{ec::queue_full, "retain-bytes would discard messages again at once if " +
-                                       subject + " came back: raise it" + restore_elsewhere};
+    return failure{ec::limit_reached, "retain-bytes would discard messages again at once if " +
+                                          subject + " came back: raise it" + restore_elsewhere};
   const auto policy = groups_.restored_as(group).policy;
   if (group.empty() || count == 0 || policy.overflow != overflow_mode::dead_letter)
     return std::nullopt;
@@ -127,9 +127,9 @@ std::optional<failure> trash_handler::objection_to_restore(const item& of) const
   if (waiting + count > policy.max_length.value_or(UINT64_MAX) ||
       entry.bytes + waiting * state.keeper().message_bytes_mean() >
           policy.max_bytes.value_or(UINT64_MAX))
-    return failure{ec::queue_full, "the length limit of group \"" + group +
-                                       "\" would discard messages again at once if " + subject +
-                                       " came back: raise it" + restore_elsewhere};
+    return failure{ec::limit_reached, "the length limit of group \"" + group +
+                                          "\" would discard messages again at once if " + subject +
+                                          " came back: raise it" + restore_elsewhere};
   return std::nullopt;
 }
 
@@ -190,9 +190,7 @@ void trash_handler::append_again(const trash_request& request, const trash_page&
   if (const auto why = of == nullptr ? reader_.missing(request.item) : context_.closed())
     return answer(*why);
   if (page.messages.empty())
-    return answer(failure{ec::bad_argument,
-                          "the messages that are left in this item wait for their "
-                          "transaction's decision, or are still to be delivered"});
+    return answer(nothing_to_restore());
   const auto group = is_for_all_groups(*of) ? std::string{} : of->label.group;
   if (!group.empty() && (groups_.is_changing(group) || !context_.groups().has_group(group)))
     return answer(failure{ec::overloaded, "group \"" + group + "\" is being changed; try again"});
@@ -215,6 +213,8 @@ void trash_handler::append_again(const trash_request& request, const trash_page&
   for (const auto& [id, each] : trash.items()) // every group gets them, so none needs them twice
     if (id == request.item || (group.empty() && !is_restored_in_place(each.label)))
       record.items.push_back(id);
+  if (group.empty())
+    move_positions_into_log();
   lead.append_together([&] {
     if (group.empty())
       lead.append(entry_kind::messages, count,
@@ -226,6 +226,22 @@ void trash_handler::append_again(const trash_request& request, const trash_page&
       answer(done ? result<std::uint64_t>{std::uint64_t{count}} : done.error());
     });
   });
+}
+
+/// A Kafka group whose position was deleted would reset it, by default to the end of the log, and
+/// so pass over the restored messages.
+void trash_handler::move_positions_into_log() {
+  const auto first = context_.lead().state().dropped_below();
+  for (const auto& name : context_.groups().group_names()) {
+    const auto position = position_of(context_.groups(), name);
+    if (context_.groups().policy_of(name)->kind != group_kind::offsets ||
+        position.offset.value_or(first) >= first || groups_.is_changing(name))
+      continue;
+    group_record record{group_action::commit, name, {}, first};
+    record.metadata = position.metadata;
+    record.fence = position.fence;
+    context_.append(entry_kind::group, record, [](const result<applied_entry>&) {});
+  }
 }
 
 // ---- Releasing ----------------------------------------------------------------------------------

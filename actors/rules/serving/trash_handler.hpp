@@ -38,6 +38,7 @@ private:
   void restore(const trash_request& request, const item& of, const answer_to<trash_result>& answer);
   void append_again(const trash_request& request, const trash_page& page,
                     const answer_to<std::uint64_t>& answer);
+  void move_positions_into_log();
   void read(const trash_request& request, const answer_to<trash_result>& answer);
   void release(const trash_request& request, const answer_to<trash_result>& answer);
   void reopen(const answer_to<trash_result>& answer);

@@ -47,4 +47,9 @@ struct trash_result {
   message_offset next{}; ///< for read: where the next page begins
 };
 
+[[nodiscard]] inline failure nothing_to_restore() {
+  return {ec::bad_argument, "the messages that are left in this item wait for their transaction's "
+                            "decision, or are still to be delivered"};
+}
+
 } // namespace waybill

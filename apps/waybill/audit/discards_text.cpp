@@ -48,6 +48,9 @@ std::string discards_advice(const admin::discard_summary& all) {
     text += "  " + commands[i].first + "\n";
   if (commands.size() > restore_commands_shown)
     text += "`waybill trash list` shows the others.\n";
+  if (!std::ranges::all_of(all.groups, &admin::discarded_messages::is_restorable))
+    text += paragraph("What is not restorable has left the trash: for good, or by a restore that "
+                      "gave the messages new offsets or another topic.");
   for (const auto& each : all.unclaimed)
     text += paragraph("No group has received " + counted(each.messages, "message") + " of topic " +
                       each.topic + ", because all started behind them. A new group gets them:") +

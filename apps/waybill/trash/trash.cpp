@@ -8,6 +8,7 @@
 #include "apps/waybill/common/table.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/requests.hpp"
+#include "storage/model/trash.hpp"
 
 #include <algorithm>
 #include <unistd.h>
@@ -24,7 +25,7 @@ struct trash_options : restore_request {
 
 /// A deleted queue has no topic that could be asked for, so its name is only converted.
 std::string topic_named(const context& c, const std::string& name) {
-  if (name.empty() || (!c.queue_vhost && is_valid_name(name)))
+  if (name.empty() || (!c.queue_vhost && is_valid_name(name) && !is_trash_topic_name(name)))
     return name;
   return amqp::topic_of(c.queue_vhost.value_or(std::string{amqp::default_vhost}), name);
 }
@@ -92,6 +93,7 @@ std::string outcome_text(const restore_outcome& outcome, const restore_request& 
 
 status restore_trash(context& c, restore_request request) {
   request.topic = topic_named(c, request.topic);
+  request.to_topic = topic_named(c, request.how.to);
   client cluster = c.connect();
   auto trial = request;
   trial.how.dry_run = true;
@@ -142,7 +144,7 @@ std::string fate_text(client& cluster, const std::string& topic, disposal how) {
   } catch (const client_error&) { // this user may not see the nodes
     return has_trash ? "will be deleted" : "will be permanently deleted";
   }
-  return has_trash ? "will go to the trash" : "will be permanently deleted";
+  return has_trash ? "will go to the trash, as far as it has room" : "will be permanently deleted";
 }
 
 undo_hint::undo_hint(const context& c, client& cluster, std::string topic)

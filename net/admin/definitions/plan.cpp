@@ -80,6 +80,11 @@ bool is_tighter(const std::optional<T>& wanted, const std::optional<T>& now) {
   return wanted && *wanted != T{} && (now.value_or(T{}) == T{} || *wanted < *now);
 }
 
+/// The nodes' `trash.keep` is not known here, so its default is assumed.
+milliseconds trash_duration(milliseconds setting) {
+  return setting == default_trash ? trash_limits{}.keep : setting;
+}
+
 planned_change topic_update(topic_definition wanted, const topic_info& now) {
   planned_change change{"update", "topic", wanted.name};
   auto& retention = wanted.request.retention;
@@ -88,7 +93,8 @@ planned_change topic_update(topic_definition wanted, const topic_info& now) {
       (retention.keep && retention.keep < now.retention.keep) ||
       is_tighter(retention.age, now.retention.age) ||
       is_tighter(retention.bytes, now.retention.bytes) ||
-      retention.trash.value_or(default_trash) < now.retention.trash.value_or(default_trash) ||
+      (retention.trash && trash_duration(*retention.trash) <
+                              trash_duration(now.retention.trash.value_or(default_trash))) ||
       (replicas != 0 && replicas < replicas_of(now));
   auto count = replicas == 0 ? std::nullopt : std::optional{replicas};
   compare("replicas", count, std::optional{replicas_of(now)}, change.details);
