@@ -203,12 +203,6 @@ void add_delivery_seeks(keys& to) {
       "delivery.skipped-kept", milliseconds{100}, 366 * day,
       "Minimum time during which a group can seek back to unread messages that it skipped.",
       "The messages can no longer be restored, and may be deleted.", none));
-  to.push_back(span<g, &m::broadcast_grace>(
-      "delivery.broadcast-grace", milliseconds{0}, day,
-      "How long a new leader keeps settled messages for broadcast instances that started while its "
-      "partition was offline; 0 disables it.",
-      "An instance that reaches the partition later misses what all other groups have settled.",
-      none));
   to.push_back(
       count<g, &m::skipped_ranges_max>("delivery.skipped-ranges-max", "ranges", {1, 10'000'000},
                                        "Maximum separate ranges of skipped messages that can still "

@@ -84,7 +84,6 @@ struct delivery_limits {
   std::uint64_t rolled_back_ranges_max = 100'000; ///< per partition; beyond: prepares are refused
   milliseconds undecided_alarm_after{300'000};    ///< 0: never
   std::uint64_t ranked_max = 1'000'000;           ///< sorted by priority, per group and partition
-  milliseconds broadcast_grace{10'000}; ///< a new leader keeps settled messages; 0: it does not
 };
 
 struct producer_limits {

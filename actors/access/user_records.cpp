@@ -72,12 +72,6 @@ std::string to_text(const node_ban& what) {
   return json{{"serial", what.serial}, {"banned", what.is_banned}}.dump();
 }
 
-std::uint64_t serial_of(std::string_view text) {
-  const auto from = json::parse(text, nullptr, false);
-  const auto found = from.find("serial");
-  return found != from.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
-}
-
 bool read_record(std::string_view key, std::string_view text, user_table& into) {
   try {
     const auto from = json::parse(text);

@@ -1,6 +1,7 @@
 // The keys and the JSON of the coordinator's records.
 #include "actors/coordination/cluster_records.hpp"
 
+#include "actors/access/user_records.hpp"
 #include "actors/rules/replication/can_stop.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 
@@ -265,6 +266,12 @@ result<partition_record> parse_partition_record(std::string_view text) {
 
 node_versions versions_of(const node_record& r) {
   return {r.protocol, r.protocol_max, r.format, r.bootstrapping};
+}
+
+std::uint64_t serial_of(std::string_view text) {
+  const auto from = json::parse(text, nullptr, false);
+  const auto found = from.find("serial");
+  return found != from.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
 }
 
 } // namespace waybill

@@ -1,6 +1,7 @@
 // Sends reads to a partition's leader; reads the catalog and keeps the notes at the coordinator.
 #include "actors/session/backup_calls.hpp"
 
+#include "actors/access/user_records.hpp"
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/backup/backup_notes.hpp"
 #include "actors/rules/backup/catalog.hpp"
@@ -8,6 +9,21 @@
 namespace waybill {
 
 namespace {
+
+/// After a restore, or a loss of the coordinator's data, the nodes have users that they have not
+/// written back yet.
+result<void> add_newer_users(const store& data, catalog_records& catalog) {
+  const auto own = data.records(std::string{security_prefix});
+  if (!own)
+    return own.error();
+  for (const auto& [key, stored] : *own) {
+    auto text = stored.substr(stored.find('\n') + 1);
+    const auto found = catalog.find(key);
+    if (serial_of(text) > (found == catalog.end() ? 0 : serial_of(found->second)))
+      catalog[key] = std::move(text);
+  }
+  return {};
+}
 
 /// A copy of it goes with each request that is under way.
 struct backup_handler {
@@ -98,6 +114,8 @@ struct backup_handler {
             catalog->emplace(key, record.value);
         read_records(catalog, next + 1);
       });
+    if (const auto added = add_newer_users(*session.args.node->data, *catalog); !added)
+      return session.answer(call, added.error());
     auto bytes = encode_catalog(*catalog);
     if (bytes.size() > catalog_bytes_max)
       return session.answer(
