@@ -32,6 +32,7 @@ struct cluster_terms {
   milliseconds replica_lag{3'000};
   /// A cluster that is not finalized for so long raises `upgrade-unfinished`.
   milliseconds upgrade_alarm_after{86'400'000};
+  milliseconds broadcast_grace{10'000}; ///< see `leader_terms`
 };
 
 /// What a node tells people about itself.

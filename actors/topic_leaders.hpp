@@ -18,12 +18,14 @@ void look_up_topic(Self self, const context_ptr& node, const std::string& topic,
   const failure starting{ec::partition_offline, "the node's partitions are starting; try again"};
   if (!partitions)
     return then(nullptr, &starting);
+  // NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): CAF owns the handlers
   self->request(partitions, node->bounds.storage.request_timeout, atom::resolve_v, topic)
       .then([then](const topic_ptr& found) { then(found, nullptr); },
             [then](const caf::error& error) {
               const auto why = to_failure(error);
               then(nullptr, &why);
             });
+  // NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 }
 
 /// A session's monitors on its leaders. CAF keeps a monitor, and with it the session's memory, as

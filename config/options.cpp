@@ -325,51 +325,61 @@ void add_http(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.http.bodies; }));
 }
 
-std::vector<option> make_options() {
-  std::vector<option> all;
-  all.push_back(node_id());
-  all.push_back(data_dir());
-  all.push_back(toggle(
+void add_node(std::vector<option>& to) {
+  to.push_back(node_id());
+  to.push_back(data_dir());
+  to.push_back(toggle(
       "node.allow-single",
       "Whether a node without a coordinator, and therefore without replication, may serve other "
       "machines.",
       [](auto& in) -> auto& { return in.node.allow_single; }));
-  all.push_back(toggle(
+  to.push_back(toggle(
       "node.allow-volatile",
       "Whether the data directory may be on tmpfs or overlayfs, which raises an alarm; false in "
       "the container image.",
       [](auto& in) -> auto& { return in.node.allow_volatile; }));
-  all.push_back(choice(
+  to.push_back(choice(
       "node.log-level", "The minimum severity that is logged.",
       {"trace", "debug", "info", "warning", "error", "off"},
       [](auto& in) -> auto& { return in.node.log_level; }));
-  all.push_back(listen(
+  to.push_back(listen(
       "node.actor-listen", "Address for connections from the other nodes of the cluster.",
       [](auto& in) -> auto& { return in.node.actor_listen; }));
-  all.push_back(advertise(
+  to.push_back(advertise(
       "node.actor-advertise", "Where other nodes are told to connect; empty: node.actor-listen.",
       [](auto& in) -> auto& { return in.node.actor_advertise; }));
-  all.push_back(placing(
+  to.push_back(placing(
       "node.rack", "a string of at most 128 bytes",
       "The node's failure domain, such as a rack or zone; replicas are spread across racks.",
       [](auto& in) -> auto& { return in.node.rack; },
       [](const std::string& text) { return text.size() <= 128; }));
-  all.push_back(span(
+  to.push_back(span(
       "node.replica-lag", "3s",
       "A replica that stores none of its pending entries for this long leaves the in-sync set, and "
       "confirms no longer wait for it.",
       milliseconds{100}, milliseconds{60'000},
       [](auto& in) -> auto& { return in.node.replica_lag; }));
-  all.push_back(span(
+  to.push_back(span(
+      "node.broadcast-grace", "10s",
+      "How long a partition's new leader in a cluster keeps settled messages, for broadcast "
+      "instances that started while the partition was offline; 0 disables it.",
+      milliseconds{0}, milliseconds{86'400'000},
+      [](auto& in) -> auto& { return in.node.broadcast_grace; }));
+  to.push_back(span(
       "node.upgrade-alarm-after", "24h",
       "How long an upgrade may wait for `waybill cluster finalize` before the alarm "
       "upgrade-unfinished is raised.",
       milliseconds{1'000}, std::chrono::hours{8'760},
       [](auto& in) -> auto& { return in.node.upgrade_alarm_after; }));
-  all.push_back(placing(
+  to.push_back(placing(
       "node.definitions", "a path, or an empty string",
       "A file as for `waybill apply`; at each start, the node creates what is missing from it.",
       [](auto& in) -> auto& { return in.node.definitions; }, is_path));
+}
+
+std::vector<option> make_options() {
+  std::vector<option> all;
+  add_node(all);
   add_coordinator(all);
   add_net(all);
   for (const auto& limit : limit_keys()) {

@@ -44,6 +44,7 @@ struct node_settings {
     std::string actor_advertise{}; ///< HOST or HOST:PORT, like all advertised addresses; or empty
     bool allow_volatile = true;    ///< false: `data_dir` on tmpfs or overlayfs is refused
     milliseconds upgrade_alarm_after{86'400'000};
+    milliseconds broadcast_grace{10'000};
     std::string definitions{}; ///< a file, as for `waybill apply`; empty: none
   } node;
   struct {

@@ -33,8 +33,9 @@ leader_terms terms_of(const partition_leader_args& args) {
                      .confirms = args.confirms,
                      .replicas = args.replicas,
                      .is_clustered = args.node->cluster.is_clustered,
-                     .pace = pace_of(args.node->cluster),
-                     .has_siblings = args.partitions > 1};
+                     .pace = pace_of(args.node->cluster)};
+  if (terms.is_clustered && args.partitions > 1)
+    terms.broadcast_grace = args.node->cluster.broadcast_grace;
   for (const auto& each : args.peers)
     terms.peers.push_back({each.node, each.process, each.now});
   return terms;

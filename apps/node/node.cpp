@@ -187,7 +187,8 @@ struct node::impl {
     context->cluster = {.is_clustered = !settings.coordinator.servers.empty(),
                         .session_timeout = settings.coordinator.session_timeout,
                         .replica_lag = settings.node.replica_lag,
-                        .upgrade_alarm_after = settings.node.upgrade_alarm_after};
+                        .upgrade_alarm_after = settings.node.upgrade_alarm_after,
+                        .broadcast_grace = settings.node.broadcast_grace};
     if (auto loaded = load_cluster_version(*context); !loaded)
       return loaded;
     context->extensions.fill(config.extensions(), places_of(settings));

@@ -32,7 +32,7 @@ leader_terms terms_of(const scene& s, const host& at, won_claim won,
           .is_clustered = true,
           .peers = std::move(peers),
           .pace = small_pace(),
-          .has_siblings = s.how.broadcast};
+          .broadcast_grace = milliseconds{s.how.broadcast ? 150 : 0}};
 }
 
 std::string words_for(const group_record& record) {

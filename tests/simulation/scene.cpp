@@ -18,7 +18,6 @@ limits small_limits() {
   l.delivery.delay = milliseconds{10};
   l.delivery.attempts_max = 3;
   l.delivery.skipped_kept = milliseconds{200};
-  l.delivery.broadcast_grace = milliseconds{150};
   l.trash.keep = milliseconds{400};
   l.delivery.filter_ahead_max = 6;
   l.delivery.undecided_max = 24;

@@ -91,7 +91,7 @@ def a_late_partition_starts_with_the_instance(cluster: LocalCluster) -> None:
 
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
-    os.environ["WAYBILLD_DELIVERY_BROADCAST_GRACE"] = "1h"
+    os.environ["WAYBILLD_NODE_BROADCAST_GRACE"] = "1h"
     with tempfile.TemporaryDirectory(prefix="waybill-messaging-") as directory:
         with LocalCluster(binaries, Path(directory)) as cluster:
             run(cluster)

@@ -296,14 +296,13 @@ void groups_state::content::acknowledge(group& g, offset_range range) {
 
 void groups_state::content::change(group& g, const group_record& r, groups_listener* listener) {
   switch (r.action) {
-  case group_action::create:
-    return; // an existing group stays as it is
-  case group_action::close:
+  case group_action::create: // an existing group stays as it is
+  case group_action::close:  // the others need no group
   case group_action::restore:
   case group_action::release:
   case group_action::purge_backlog:
   case group_action::reopen:
-    return; // these need no group
+    return;
   case group_action::update:
     g.set_policy(r.policy);
     if (listener)

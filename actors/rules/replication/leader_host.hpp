@@ -98,8 +98,9 @@ struct leader_terms {
   bool is_clustered = false;
   std::vector<peer_sight> peers{};
   replication_pace pace{};
-  /// Its topic has other partitions, in which a broadcast may have started without this one.
-  bool has_siblings = false;
+  /// A leader that is not the partition's first keeps settled messages for so long, since a
+  /// broadcast may have started in the topic's other partitions meanwhile.
+  milliseconds broadcast_grace{};
 };
 
 } // namespace waybill

@@ -49,10 +49,8 @@ void retention_watch::look_at_grace() {
   auto& lead = context_.lead();
   const auto now = context_.time().steady;
   if (!grace_until_) {
-    const bool is_first_leader = lead.log().last().index <= log_index{1};
-    const bool is_needed = lead.terms().is_clustered && lead.terms().has_siblings &&
-                           !is_first_leader && context_.has_version_0_3();
-    grace_until_ = now + (is_needed ? context_.bounds().delivery.broadcast_grace : milliseconds{0});
+    const bool is_needed = lead.log().last().index > log_index{1} && context_.has_version_0_3();
+    grace_until_ = now + (is_needed ? lead.terms().broadcast_grace : milliseconds{0});
   }
   if (std::exchange(is_in_grace_, now < *grace_until_) && !is_in_grace_)
     looked_at_.reset();
@@ -63,7 +61,7 @@ void retention_watch::look_at_grace() {
 retention_settings retention_watch::with_grace() const {
   auto all = settings();
   if (is_in_grace_)
-    all.keep = std::max(all.keep, context_.bounds().delivery.broadcast_grace);
+    all.keep = std::max(all.keep, context_.lead().terms().broadcast_grace);
   return all;
 }
 
