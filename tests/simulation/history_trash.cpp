@@ -54,9 +54,19 @@ void history::use_trash(hosted_leader& at) {
 
 void history::restore(hosted_leader& at, std::uint64_t item) {
   const auto& disk = *s.node(number_of(at.rules().terms().node)).disk;
+  const auto& groups = at.rules().state().groups();
+  const auto* const before = groups.trash().find(item);
+  const bool is_in_place = before != nullptr && is_restored_in_place(before->label) &&
+                           before->messages.inside({{}, groups.reopenable_from()}).empty();
   at.served().trash(at.now()).handle(
       {.what = trash_request::kind::restore, .item = item, .user = careful_user},
-      [this, &disk, item](const result<trash_result>& done) {
+      [this, &disk, &groups, item, is_in_place](const result<trash_result>& done) {
+        if (done) {
+          const auto& ended = groups.trash().ended();
+          const auto own = std::ranges::find(ended, item, &ended_item::id);
+          demand(own == ended.end() || own->why == trash_exit::restored || !is_in_place,
+                 "a restore succeeds although its item has gone");
+        }
         demand(done || done.error().code != ec::damaged || disk.is_damaged(s.partition),
                "an item cannot be restored from a whole disk");
         s.seen.saw("restore refused by a limit", !done && done.error().code == ec::limit_reached);

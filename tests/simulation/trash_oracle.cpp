@@ -65,6 +65,10 @@ trash_oracle::picture trash_oracle::look() const {
   return now;
 }
 
+bool trash_oracle::has_item(std::uint64_t id) const {
+  return state_ && state_->groups().trash().find(id) != nullptr;
+}
+
 void trash_oracle::read(const entry& e, const std::map<message_offset, std::string>& texts) {
   if (!scene_.how.trash)
     return;

@@ -26,6 +26,8 @@ public:
 
   /// The committed log, in order. @param texts the bodies of its messages so far
   void read(const entry& e, const std::map<message_offset, std::string>& texts);
+  /// Before the entry that is being read. A restore may come just after its item has gone.
+  [[nodiscard]] bool has_item(std::uint64_t id) const;
   /// After a leader by force, before the log is read again.
   void forget_log() { state_.reset(); }
   void fetched(offset_range offsets) { fetched_.add(offsets); }

@@ -13,7 +13,8 @@ void witness::group::settle_unseen(offset_range range, count_bounds& counted) {
 
 void witness::read_group(const entry& e) {
   const auto record = decode_group_record(e.body.view());
-  filters_.read(e, *record);
+  if (record->action != group_action::restore || trash_.has_item(record->items.front()))
+    filters_.read(e, *record);
   if (record->action == group_action::close)
     read_closing(e);
   if (record->action == group_action::create)

@@ -138,6 +138,13 @@ std::uint64_t trash_handler::remaining_of(std::uint64_t id) const {
   return of != nullptr ? reader_.readable(*of, {}) : 0;
 }
 
+/// An entry that was under way may have released the item just before its restore.
+bool trash_handler::has_gone_unrestored(std::uint64_t id) const {
+  const auto& ended = context_.groups().trash().ended();
+  const auto found = std::ranges::find(ended, id, &ended_item::id);
+  return found != ended.end() && found->why != trash_exit::restored;
+}
+
 void trash_handler::restore(const trash_request& request, const item& of,
                             const answer_to<trash_result>& answer) {
   if (const auto why = objection_to_restore(of))
@@ -167,6 +174,8 @@ void trash_handler::restore(const trash_request& request, const item& of,
     return groups_.restore(group, request.item, request.user,
                            [this, id = request.item, before = remaining_of(request.item),
                             finish](const result<void>& done) {
+                             if (done && has_gone_unrestored(id))
+                               return finish(reader_.missing(id));
                              const auto restored = before - std::min(before, remaining_of(id));
                              finish(done ? result<std::uint64_t>{restored} : done.error());
                            });

@@ -35,6 +35,7 @@ private:
   [[nodiscard]] bool has_part_in_place(const item& of) const;
   [[nodiscard]] std::optional<failure> objection_to_restore(const item& of) const;
   [[nodiscard]] std::uint64_t remaining_of(std::uint64_t id) const;
+  [[nodiscard]] bool has_gone_unrestored(std::uint64_t id) const;
   void restore(const trash_request& request, const item& of, const answer_to<trash_result>& answer);
   void append_again(const trash_request& request, const trash_page& page,
                     const answer_to<std::uint64_t>& answer);
