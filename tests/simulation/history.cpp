@@ -277,7 +277,12 @@ void history::cut(const host& some, milliseconds while_it_lasts) {
 /// never does, the next one finds it.
 void history::damage(host& some) {
   // Where one disk is enough to confirm, nobody waits for another that stays away: not promised.
-  if (!uses_journal_ && s.how.min_in_sync > 1 && s.time.chance(300))
+  // Nor is it that two disks may lose synced entries unnoticed: they would vouch for each other.
+  const auto is_other_cut = [&](const host& each) {
+    return &each != &some && each.disk->is_cut_short(s.partition);
+  };
+  if (!uses_journal_ && s.how.min_in_sync > 1 && s.time.chance(300) &&
+      std::ranges::none_of(s.hosts, is_other_cut))
     return cut_log_short(some);
   const bool is_found_later = some.process && !uses_journal_ && s.time.chance(400);
   if (!is_found_later)
