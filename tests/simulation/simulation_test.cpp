@@ -190,6 +190,15 @@ TEST_CASE("the journal keeps what its model keeps, however the power fails",
   std::cout << result.histories << " histories on the real journal\n";
 }
 
+TEST_CASE("a restore or a commit behind a pending entry keeps the promises", "[simulation]") {
+  for (const std::uint64_t seed : {13'038, 70'863}) {
+    const search_options how{.seed = seed, .histories = 1};
+    const auto result = search(how);
+    require_well(result, how);
+    CHECK(result.histories == 1);
+  }
+}
+
 TEST_CASE("the same seed gives the same history, word for word", "[simulation]") {
   const auto first = first_seed();
   for (auto seed = first; seed < first + 20; ++seed) {

@@ -66,9 +66,10 @@ fetch_history::doubt fetch_history::check_commit(const std::string& group,
   const auto& groups = context_.groups();
   const auto position = position_of(groups, group).offset;
   const auto end = covered.back().end;
+  const auto floor = groups.first_unsettled(group, {});
   const auto reopened =
-      position && lowest_pending < *position ? std::min(lowest_pending, end) : end;
-  const offset_range open{std::min(groups.first_unsettled(group, {}), reopened), end};
+      lowest_pending < position.value_or(floor) ? std::min(lowest_pending, end) : end;
+  const offset_range open{std::min(floor, reopened), end};
   const auto own = since_creation_.find(group);
   const bool is_known = own != since_creation_.end();
   const auto& sent = is_known ? own->second : since_start_;
