@@ -56,15 +56,21 @@ add_library(waybill_amqp_rules STATIC
   rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
   rules/amqp/message_fields.cpp rules/amqp/memory_frames.cpp rules/amqp/memory_queue_state.cpp rules/amqp/name_pattern.cpp
   rules/amqp/names.cpp rules/amqp/policies.cpp rules/amqp/streams.cpp rules/amqp/properties.cpp rules/amqp/records.cpp
-  rules/amqp/refusal.cpp rules/amqp/topology.cpp rules/amqp/topology_replica.cpp rules/amqp/topology_sync.cpp)
+  rules/amqp/refusal.cpp rules/amqp/topology.cpp)
 target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns PRIVATE pcre2::pcre2)
 
 add_subdirectory(rules/kafka)
 
+# A node's replica of the cluster's metadata, and its recovery.
+add_library(waybill_metadata_rules STATIC
+  rules/metadata/marker.cpp rules/metadata/replica.cpp rules/metadata/replica_lines.cpp
+  rules/metadata/replica_repairs.cpp rules/metadata/sync.cpp)
+target_link_libraries(waybill_metadata_rules PUBLIC waybill_nouns)
+
 # Log shipping and the archive's format, for the node and the command line: no CAF, no I/O.
 add_library(waybill_shipping STATIC
   rules/backup/archive_format.cpp rules/backup/archived_receipts.cpp
-  rules/backup/backup_notes.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp
+  rules/backup/backup_notes.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp rules/backup/cut.cpp
   rules/backup/log_serving.cpp rules/backup/replica_builder.cpp rules/backup/restoration.cpp
   rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
 target_link_libraries(waybill_shipping PUBLIC waybill_kafka_rules waybill_rules waybill_storage)
@@ -78,8 +84,10 @@ add_library(waybill_figures STATIC
 target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
 # The text of the coordinator's records, which the command line reads too: no CAF.
-add_library(waybill_records STATIC coordination/cluster_records.cpp coordination/known_topics.cpp)
-target_link_libraries(waybill_records PUBLIC waybill_rules)
+add_library(waybill_records STATIC coordination/cluster_records.cpp coordination/known_topics.cpp
+  access/user_records.cpp metadata/rows.cpp)
+target_link_libraries(waybill_records PUBLIC waybill_rules waybill_metadata_rules
+                      PRIVATE waybill_amqp_rules waybill_kafka_rules)
 
 # The actors: thin shells around the rules and the store.
 add_library(waybill_actors STATIC
@@ -90,6 +98,7 @@ add_library(waybill_actors STATIC
   coordination/zookeeper_closing.cpp coordination/zookeeper_coordinator.cpp
   coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
   coordination/zookeeper_session.cpp
+  metadata/metadata_actor.cpp metadata/metadata_steps.cpp metadata/subscribers.cpp
   links/far_actors.cpp links/link.cpp links/link_hub.cpp links/link_stream.cpp links/link_terms.cpp
   links/types_between_nodes.cpp
   node/alarm_desk.cpp node/alarm_log.cpp node/audit_walks.cpp node/browse_outcomes.cpp
@@ -108,13 +117,14 @@ add_library(waybill_actors STATIC
   partition/leading/replica_alarms.cpp partition/leading/replica_books.cpp
   partition/leading/replica_lines.cpp partition/leading/transfer_lines.cpp
   partition/supervising/adoption_desk.cpp partition/supervising/audit_round.cpp
-  partition/supervising/coordinator_watch.cpp partition/supervising/leader_directory.cpp
+  partition/supervising/membership_handler.cpp partition/supervising/leader_directory.cpp
   partition/supervising/move_desk.cpp partition/supervising/own_copy.cpp
+  partition/supervising/own_copy_alarms.cpp
   partition/supervising/peer_table.cpp partition/supervising/supervisor_scope.cpp
-  partition/supervising/topic_desk.cpp partition/supervising/topic_recall.cpp
+  partition/supervising/topic_desk.cpp partition/supervising/stored_topics.cpp
   partition/supervising/topic_table.cpp
   partition/supervising/topic_renames.cpp partition/supervising/topic_trash.cpp
-  session/trash_calls.cpp session/trash_publisher.cpp
+  session/cluster_calls.cpp session/trash_calls.cpp session/trash_publisher.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/version_keeper.cpp node/backup_service.cpp session/backup_calls.cpp
@@ -126,8 +136,7 @@ target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures wayb
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC
-  access/access_log.cpp access/login_desk.cpp access/secrets.cpp access/user_records.cpp access/user_store.cpp
-  access/scram.cpp)
+  access/access_log.cpp access/login_desk.cpp access/secrets.cpp access/user_store.cpp access/scram.cpp)
 target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)
 
 waybill_units(waybill_rules
@@ -141,6 +150,7 @@ waybill_units(waybill_rules
   HOT replication "/(links|replication)/"
   HOT serving "/(access|books|serving)/|/books_marks")
 waybill_units(waybill_amqp_rules HOT all .)
+waybill_units(waybill_metadata_rules HOT all .)
 waybill_units(waybill_records)
 waybill_units(waybill_shipping)
 waybill_units(waybill_figures
@@ -153,6 +163,7 @@ waybill_units(waybill_actors PRECOMPILED caf
   HOT storage "^node/storage_|^partition/replica_follower"
   HOT links "^crossing|^links/(far_actors|link)|^node/(node_link|peer_relay)"
   COLD coordination "^coordination/"
+  COLD metadata "^metadata/"
   COLD topics "^partition/supervising/(adoption|move|topic)_"
   COLD supervisor "^partition/(partition_supervisor|supervising/)"
   COLD figures "^figures/"

@@ -33,6 +33,7 @@ struct cluster_terms {
   /// A cluster that is not finalized for so long raises `upgrade-unfinished`.
   milliseconds upgrade_alarm_after{86'400'000};
   milliseconds broadcast_grace{10'000}; ///< see `leader_terms`
+  bool is_single_node = false;          ///< `coordinator.single-node`
 };
 
 /// What a node tells people about itself.
@@ -84,7 +85,7 @@ struct node_context {
   /// Free space is below `storage.disk-free-min`: leaders refuse to take new messages.
   std::atomic<bool> disk_full{false};
 
-  /// Only ever rises; kept by the version keeper.
+  /// Only rises once the cluster has a topic; kept by the version keeper.
   std::atomic<std::uint32_t> cluster_version{newest_cluster_version};
   /// The data directory is new, and the node does not know yet whether its cluster is new too.
   std::atomic<bool> is_bootstrapping{false};
@@ -106,6 +107,8 @@ inline constexpr auto auditor = caf::atom("auditor");   ///< a second reader, fo
 inline constexpr auto onlooker = caf::atom("onlooker"); ///< a third, for people who look around
 inline constexpr auto fetcher = caf::atom("fetcher");   ///< a fourth, for Kafka's consumers
 inline constexpr auto coordinator = caf::atom("coord");
+/// Answers the coordinator's messages for all records but those of partitions. Never restarted.
+inline constexpr auto metadata = caf::atom("metadata");
 inline constexpr auto partition_supervisor = caf::atom("parts");
 inline constexpr auto session_supervisor = caf::atom("sessions");
 inline constexpr auto alarm_desk = caf::atom("alarms");

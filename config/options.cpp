@@ -211,6 +211,11 @@ void add_coordinator(std::vector<option>& to) {
       "leaders.",
       milliseconds{400}, milliseconds{60'000},
       [](auto& in) -> auto& { return in.coordinator.session_timeout; }));
+  to.push_back(toggle(
+      "coordinator.single-node",
+      "Whether this node is the whole cluster. Until another node joins, it waits for none, and "
+      "topics get one replica.",
+      [](auto& in) -> auto& { return in.coordinator.is_single_node; }));
   to.push_back(placing(
       "coordinator.root", "a path such as /waybill",
       "The ZooKeeper path for the cluster's metadata; it must be the same on all nodes.",

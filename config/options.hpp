@@ -53,6 +53,7 @@ struct node_settings {
     std::string root = "/waybill"; ///< below which the cluster's records lie
     std::string user, secret;      ///< digest authentication; both or none
     std::string secret_file{};     ///< a file that holds `secret`
+    bool is_single_node = false;   ///< the cluster has only this node
   } coordinator;
   struct {
     listen_address listen;

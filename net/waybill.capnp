@@ -280,6 +280,9 @@ interface Session {
   # Raises the cluster's version to the newest that this release knows, for good. Every node first changes its data
   # directory to a format that the previous release refuses. `versionUnsupported`: a node runs an older release.
   # `notAllowed`: a node with replicas is not running. `dryRun`: only these checks. For administrators.
+  setMembership @70 (node :Text, state :Text) -> (outcome :Done);
+  # Records a node as "active", "draining" or "removed", and moves nothing. Only an active node gets new replicas and
+  # counts for majorities. "removed" is refused with `notAllowed` while the node has replicas.
   movePartition @23 (topic :Text, partition :UInt32, nodes :List(Text)) -> (outcome :Done);
   # From now on these nodes are to have the replicas; the first is the preferred leader. Answers when that is
   # recorded. Then replicas catch up and join, the others go after them, and the leader hands over if it should:
@@ -1304,6 +1307,7 @@ struct NodeInfo {
   clusterVersion @7 :UInt32;      # as far as that node knows; 0: not known
   format @8 :UInt32;              # of its data directory; 0: not known
   clusterVersionMax @9 :UInt32;   # the highest that its release can run; 0: not known, or a node of 0.2.0 answers
+  membership @10 :Text;           # "active", "draining" or "removed"; "": a node of 0.2.0 answers
 }
 
 struct NodesOutcome {

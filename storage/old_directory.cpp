@@ -25,9 +25,16 @@ class temporary_folder {
 public:
   temporary_folder() {
     auto name = (fs::temp_directory_path() / "waybill-XXXXXX").string();
-    if (!::mkdtemp(name.data()))
-      throw fs::filesystem_error{name, std::error_code{errno, std::generic_category()}};
-    path_ = name;
+    if (::mkdtemp(name.data())) {
+      path_ = name;
+      return;
+    }
+    const std::error_code why{errno, std::generic_category()};
+    // A container with a read-only root still has this.
+    std::string other = "/dev/shm/waybill-XXXXXX";
+    if (why != std::errc::read_only_file_system || !::mkdtemp(other.data()))
+      throw fs::filesystem_error{name, why};
+    path_ = other;
   }
   ~temporary_folder() {
     std::error_code left;

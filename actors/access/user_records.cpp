@@ -22,7 +22,8 @@ user user_from(std::string_view name, const json& from) {
             .is_inherited = from.value("inherited", false),
             .is_local = from.value("local", false),
             .certificates = from.value("certificates", words{}),
-            .password = from.value("password", "")};
+            .password = from.value("password", ""),
+            .revoked = from.value("revoked", words{})};
   for (const auto& each : from.value("grants", words{}))
     if (const auto known = parse_grant(each))
       made.grants.push_back(*known);
@@ -45,11 +46,18 @@ user user_from(std::string_view name, const json& from) {
 } // namespace
 
 std::string to_text(const user& who) {
-  if (who.is_removed)
-    return json{{"serial", who.serial}, {"removed", true}}.dump();
-  json made{{"serial", who.serial},          {"logins_from", who.logins_from},
-            {"inherited", who.is_inherited}, {"local", who.is_local},
-            {"password", who.password},      {"certificates", who.certificates}};
+  json made{{"serial", who.serial}};
+  if (!who.revoked.empty())
+    made["revoked"] = who.revoked;
+  if (who.is_removed) {
+    made["removed"] = true;
+    return made.dump();
+  }
+  made.update({{"logins_from", who.logins_from},
+               {"inherited", who.is_inherited},
+               {"local", who.is_local},
+               {"password", who.password},
+               {"certificates", who.certificates}});
   for (const auto& each : who.grants)
     made["grants"].push_back(to_string(each));
   for (const auto& each : who.tokens)

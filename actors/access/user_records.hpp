@@ -17,8 +17,6 @@ struct node_ban {
 
 [[nodiscard]] std::string to_text(const user& who);
 [[nodiscard]] std::string to_text(const node_ban& what);
-/// The serial of a user's or a ban's record. 0: the text is neither.
-[[nodiscard]] std::uint64_t serial_of(std::string_view text);
 /// Puts the record into the table. A grant that this version does not know is left out.
 /// @returns false: the text is no such record, and nothing has changed
 bool read_record(std::string_view key, std::string_view text, user_table& into);

@@ -1,13 +1,15 @@
-// Merges the users' records from the coordinator and the disk. A record is never deleted, and each
-// change raises its serial. So a record is taken if its serial is higher, wherever and however late
-// it is read. If the coordinator lacks a record, or has a lower serial, it has lost the record.
+// Turns the users' records into a table, and changes them by compare-and-set. A record is never
+// deleted, and each change raises its serial.
 #include "actors/access/user_store.hpp"
 
 #include "actors/access/scram.hpp"
 #include "actors/access/user_records.hpp"
-#include "actors/context.hpp"
+#include "actors/metadata/metadata_client.hpp"
+#include "actors/metadata/rows.hpp"
 #include "storage/job_queue.hpp"
 #include "tls/certificate.hpp"
+
+#include <future>
 
 namespace waybill {
 
@@ -29,27 +31,21 @@ std::string as_stored(std::string_view json) { return std::string{first_line}.ap
 } // namespace
 
 struct user_store::impl : std::enable_shared_from_this<impl> {
-  struct known_record {
-    std::uint64_t serial = 0;
-    std::string text;
-  };
+  using request_kind = metadata_request::kind;
 
   impl(context_ptr n, openness o) : node{std::move(n)}, how{o} {}
 
   const context_ptr node;
   const openness how;
-  caf::actor_system* system = nullptr; ///< set before anything else happens
-  record_follower_actor follower;
-  caf::actor_addr followed; ///< used only by `look`
+  caf::actor_system* system = nullptr;     ///< set before anything else happens
+  std::optional<metadata_client> metadata; ///< likewise
+  record_list unsaved;                     ///< used only by `open` and `look`
 
-  mutable std::mutex guard; ///< guards the next seven
+  mutable std::mutex guard; ///< guards the next three
   table_ptr table = std::make_shared<const user_table>();
-  std::map<std::string, known_record> known;  ///< by key
-  std::set<std::string> doubted;              ///< keys that the coordinator may have lost
-  std::map<std::string, std::string> unsaved; ///< by key: records not yet in the node's store
   std::vector<std::function<void()>> catching_up;
-  bool is_listed = false, is_writing_back = false;
-  std::atomic<bool> is_up{false}; ///< the coordinator
+  bool is_listed = false;
+  std::atomic<bool> is_up{false}, is_confirmed{false}, is_stopped{false};
 
   job_queue listings{2}, writes{changes_waiting_max};
 
@@ -58,85 +54,38 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     return table;
   }
 
-  /// Takes the newer records, and keeps them on the disk.
-  void merge(const versioned_list& records) {
+  void take(const metadata_news& news) {
+    is_up = news.status.is_up;
+    is_confirmed = news.status.is_confirmed;
     const std::lock_guard lock{guard};
-    std::shared_ptr<user_table> next;
-    for (const auto& [key, stored] : records) {
-      const auto serial = serial_of(stored.value);
-      const auto found = known.find(key);
-      const auto last = found == known.end() ? 0 : found->second.serial;
-      if (serial < last)
-        doubted.insert(key);
-      if (serial <= last)
-        continue;
-      if (!next)
-        next = std::make_shared<user_table>(*table);
-      if (!read_record(key, stored.value, *next))
-        continue;
-      known[key] = {serial, stored.value};
-      unsaved[key] = as_stored(stored.value);
-    }
-    if (next)
-      table = std::move(next);
-    save();
-  }
-
-  /// Waits for room on the disk. @pre `guard` is held
-  void save() {
-    if (unsaved.empty() || !system)
+    is_listed = is_listed || news.is_listed;
+    if (news.records.empty())
       return;
-    const auto writer = find_role<storage_writer_actor>(*system, role::storage_writer);
-    if (!writer || !node->data->has_room_for_records(room_bytes))
-      return;
-    caf::anon_send(writer, atom::record_v, record_list(unsaved.begin(), unsaved.end()));
-    unsaved.clear();
-  }
-
-  /// @param records all that the coordinator has
-  void merge_all(const versioned_list& records) {
-    merge(records);
-    const std::lock_guard lock{guard};
-    is_listed = true;
-  }
-
-  void set_session(coordinator_session is) {
-    is_up = is == coordinator_session::up;
-    const std::lock_guard lock{guard};
-    for (const auto& [key, each] : known)
-      doubted.insert(key);
-  }
-
-  static record_follower_actor::behavior_type follow(const std::weak_ptr<impl>& whose) {
-    return {[whose](atom::changed, const std::string&, const versioned_list& records) {
-              if (const auto self = whose.lock())
-                self->merge_all(records);
-            },
-            [whose](atom::session, coordinator_session is) {
-              if (const auto self = whose.lock())
-                self->set_session(is);
-            }};
+    auto next = std::make_shared<user_table>(*table);
+    for (const auto& [key, stored] : news.records)
+      read_record(key, stored.value, *next);
+    table = std::move(next);
   }
 
   // ---- Blocking calls, on a thread of the store -------------------------------------------------
 
-  template <class Answer, class... Words>
-  result<Answer> ask(milliseconds patience, Words&&... words) {
-    const auto coordinator = find_role<coordinator_actor>(*system, role::coordinator);
-    result<Answer> answer = failure{ec::stopping, "the coordinator is restarting; try again"};
-    if (!coordinator)
-      return answer;
-    caf::scoped_actor asker{*system};
-    asker->request(coordinator, patience, std::forward<Words>(words)...)
-        .receive([&](Answer& told) { answer = std::move(told); },
-                 [&](const caf::error& why) { answer = to_failure(why); });
-    return answer;
+  result<versioned_record> ask(const metadata_request& request) {
+    const auto answer = std::make_shared<std::promise<result<versioned_record>>>();
+    auto answered = answer->get_future();
+    if (!is_stopped)
+      metadata->ask(request, [answer](const auto& found) { answer->set_value(found); });
+    if (is_stopped || answered.wait_for(2 * request.timeout) != std::future_status::ready)
+      return failure{ec::stopping, "the node is stopping; try another one"};
+    auto found = answered.get();
+    if (found || found.error().code != ec::unreachable)
+      return found;
+    return failure{ec::overloaded,
+                   "the coordinator, which stores the users, cannot be reached; try again"};
   }
 
-  void list() {
-    if (const auto all =
-            ask<versioned_list>(listing_patience, atom::list_v, std::string{security_prefix}))
-      merge_all(*all);
+  /// The table has the coordinator's records afterwards.
+  result<versioned_record> flush(milliseconds timeout) {
+    return ask({request_kind::flush, std::string{security_prefix}, {}, timeout});
   }
 
   void list_for_waiting() {
@@ -145,60 +94,31 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
       const std::lock_guard lock{guard};
       waiting.swap(catching_up);
     }
-    list();
+    (void)flush(listing_patience);
     for (const auto& then : waiting)
       then();
     std::this_thread::sleep_for(listing_rest);
   }
 
-  /// @param next makes the record's text once the stored record was read; empty: nothing is written
+  /// @param next makes the record's text, when the table is at least as new as the stored record
   result<void> write(const std::string& key,
                      const std::function<result<std::string>(std::uint64_t stored)>& next) {
     for (int i = 0; i < write_tries_max; ++i) {
-      if (!is_up)
-        break;
-      const auto stored = ask<versioned_record>(writing_patience, atom::get_v, key);
-      if (!stored)
-        return stored.error();
-      merge({{key, *stored}});
-      const auto text = next(serial_of(stored->value));
-      if (!text || text->empty())
-        return text ? result<void>{} : text.error();
+      const auto stored = ask({request_kind::get, key, {}, writing_patience});
+      const auto flushed = stored ? flush(writing_patience) : stored;
+      if (!flushed)
+        return flushed.error();
+      const auto text = next(metadata::serial_of(stored->value));
+      if (!text)
+        return text.error();
       const auto written =
-          ask<versioned_record>(writing_patience, atom::put_v, key, stored->version, *text);
+          ask({request_kind::put, key, {stored->version, *text}, writing_patience});
       if (!written)
         return written.error();
-      merge({{key, *written}});
       if (written->value == *text)
         return {};
     }
-    return failure{ec::overloaded,
-                   is_up ? "the user is being changed by another request; try again"
-                         : "the coordinator, which stores the users, cannot be reached; try again"};
-  }
-
-  [[nodiscard]] known_record known_as(const std::string& key) const {
-    const std::lock_guard lock{guard};
-    const auto found = known.find(key);
-    return found == known.end() ? known_record{} : found->second;
-  }
-
-  void write_back() {
-    std::unique_lock lock{guard};
-    for (auto keys = std::exchange(doubted, {}); !keys.empty(); keys.erase(keys.begin())) {
-      lock.unlock();
-      const auto& key = *keys.begin();
-      const auto done = write(key, [&](std::uint64_t stored) -> result<std::string> {
-        auto own = known_as(key);
-        return stored < own.serial ? std::move(own.text) : std::string{};
-      });
-      lock.lock();
-      if (!done) {
-        doubted.merge(keys);
-        break;
-      }
-    }
-    is_writing_back = false;
+    return failure{ec::overloaded, "the user is being changed by another request; try again"};
   }
 
   result<user> change(const user_change& what, const secret& token) {
@@ -208,8 +128,8 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     if (!node->has_version(cluster_version_0_2) &&
         std::ranges::count(what.granted, verb::backup, &grant::what) > 0)
       return needs_version(cluster_version_0_2, "the grant `backup`");
-    if (!what.certified.empty() || !what.withdrawn.empty() || what.what != user_change::kind::set)
-      list(); // these changes depend on other users
+    if (!what.seen.empty() && !is_confirmed) // it would make an outdated record the newest
+      return failure{ec::overloaded, "the users may be outdated"};
     user made;
     const auto done =
         write(std::string{user_prefix} + what.name, [&](std::uint64_t) -> result<std::string> {
@@ -254,47 +174,41 @@ result<std::unique_ptr<user_store>> user_store::open(std::shared_ptr<node_contex
   versioned_list records;
   for (const auto& [key, text] : *kept)
     records.emplace_back(key, versioned_record{1, text.substr(text.find('\n') + 1)});
-  made->merge(records);
-  made->unsaved.clear();
+  made->take({std::move(records), false, {}});
   if (!is_saved)
-    made->unsaved.insert(kept->begin(), kept->end());
+    made->unsaved = *std::move(kept);
   made->is_listed = made->table->named() > 0;
   return std::unique_ptr<user_store>{new user_store{std::move(made)}};
 }
 
 void user_store::follow(caf::actor_system& system) {
   impl_->system = &system;
-  impl_->follower = system.spawn<caf::hidden>(
-      [](std::weak_ptr<impl> whose) { return impl::follow(whose); }, impl_->weak_from_this());
-  look();
-  if (impl_->node->coordinator_up)
-    impl_->list();
+  impl_->metadata.emplace(system).subscribe(
+      security_prefix, [whose = impl_->weak_from_this()](const metadata_news& news) {
+        if (const auto self = whose.lock())
+          self->take(news);
+      });
+  (void)impl_->flush(listing_patience);
 }
 
+/// A record that the replica has stored meanwhile is newer.
 void user_store::look() {
-  const auto coordinator = find_role<coordinator_actor>(*impl_->system, role::coordinator);
-  if (coordinator && coordinator.address() != impl_->followed) {
-    impl_->followed = coordinator.address();
-    caf::anon_send(coordinator, atom::follow_v, impl_->follower, std::string{security_prefix});
-  }
-  const std::lock_guard lock{impl_->guard};
-  impl_->save();
-  if (impl_->is_up && !impl_->doubted.empty() && !impl_->is_writing_back)
-    impl_->is_writing_back = impl_->writes.add([i = impl_.get()] { i->write_back(); });
+  auto& unsaved = impl_->unsaved;
+  if (unsaved.empty() || !impl_->node->data->has_room_for_records(room_bytes))
+    return;
+  const auto users = impl_->now();
+  if (const auto* const now = users->record_of(anonymous); now && !now->is_inherited)
+    unsaved.resize(1);
+  caf::anon_send(find_role<storage_writer_actor>(*impl_->system, role::storage_writer),
+                 atom::record_v, std::exchange(unsaved, {}));
 }
 
 void user_store::stop() {
-  impl_->is_up = false;
+  if (!impl_->is_stopped.exchange(true) && impl_->system)
+    look();
   impl_->listings.stop();
   impl_->writes.stop();
-  if (const std::lock_guard lock{impl_->guard}; impl_->follower)
-    impl_->save();
-  if (const auto gone = std::exchange(impl_->follower, record_follower_actor{})) {
-    caf::scoped_actor asker{*impl_->system};
-    asker->send_exit(gone, caf::exit_reason::user_shutdown);
-    asker->wait_for(gone);
-  }
-  impl_->followed = caf::actor_addr{};
+  impl_->metadata.reset();
   impl_->catching_up.clear();
 }
 
@@ -328,8 +242,8 @@ void user_store::ban(std::string node, bool is_banned, std::function<void(result
     return then(
         failure{ec::bad_name, "a node name must be 1 to 128 characters of a-z A-Z 0-9 . _ -"});
   const auto job = [i = impl_.get(), key = std::string{ban_prefix} + node, is_banned, then] {
-    then(i->write(key, [&](std::uint64_t) -> result<std::string> {
-      return to_text(node_ban{serial_after(i->known_as(key).serial, tls::time_now()), is_banned});
+    then(i->write(key, [&](std::uint64_t stored) -> result<std::string> {
+      return to_text(node_ban{serial_after(stored, tls::time_now()), is_banned});
     }));
   };
   if (!impl_->writes.add(job))

@@ -1,6 +1,4 @@
-// The users that a node knows. The store follows the coordinator's records, and keeps a copy in the
-// node's own store. It writes back records that the coordinator has lost. Without the coordinator
-// the last table counts.
+// The users that a node knows, as its metadata replica has them, and the way to change them.
 #pragma once
 
 #include "actors/access/secrets.hpp"
@@ -22,15 +20,15 @@ using table_ptr = std::shared_ptr<const user_table>;
 /// none comes after `stop`.
 class user_store {
 public:
-  /// Reads the node's own copy. Adds `anonymous` if the node has messages from before there were
-  /// users. Call it before the node's actors begin. @errors `storage_failed`, `damaged`
+  /// Reads the users in the node's store. Adds `anonymous` if the node has messages from before
+  /// there were users. Call it before the node's actors begin. @errors `storage_failed`, `damaged`
   [[nodiscard]] static result<std::unique_ptr<user_store>> open(std::shared_ptr<node_context> node,
                                                                 openness how);
   ~user_store();
 
-  /// Begins to follow the coordinator; blocks for a moment. `system` outlives `stop`.
+  /// Begins to follow the metadata replica; blocks for a moment. `system` outlives `stop`.
   void follow(caf::actor_system& system);
-  /// Call now and then: finds a restarted coordinator, and writes lost records back.
+  /// Call now and then: stores what a full disk has refused at `open`.
   void look();
   /// Blocks until its threads have ended.
   void stop();

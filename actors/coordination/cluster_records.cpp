@@ -1,11 +1,13 @@
 // The keys and the JSON of the coordinator's records.
 #include "actors/coordination/cluster_records.hpp"
 
-#include "actors/access/user_records.hpp"
 #include "actors/rules/replication/can_stop.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 
 #include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <array>
 
 namespace waybill {
 
@@ -13,6 +15,8 @@ namespace {
 
 using nlohmann::json;
 using std::chrono::milliseconds;
+
+constexpr std::array<std::string_view, 3> membership_names{"active", "draining", "removed"};
 
 // Numbers stay numbers of 64 bits in nlohmann's JSON; hashes are text, as people see them
 // elsewhere.
@@ -48,6 +52,7 @@ json to_json(const topic_record& r, const topic_deletion& d) {
 
 topic_record with_trash(topic_record r, const json& from) {
   r.renames = from.value("renames", std::uint32_t{0});
+  r.revision = from.value("revision", std::uint64_t{0});
   r.next_name = from.value("next_name", std::string{});
   if (from.contains("trash_ms"))
     r.retention.trash = milliseconds{from.at("trash_ms").get<std::int64_t>()};
@@ -114,6 +119,8 @@ std::string to_text(const topic_record& r) {
     text["kafka_configs"] = r.kafka.configs;
   if (r.retention.trash)
     text["trash_ms"] = r.retention.trash->count();
+  if (r.revision > 0)
+    text["revision"] = r.revision;
   if (r.renames > 0)
     text["renames"] = r.renames;
   if (!r.next_name.empty())
@@ -138,7 +145,33 @@ std::string to_text(const version_record& r) {
   json text{{"version", r.version}, {"target", r.target}};
   if (r.upgraded != wall_time{})
     text["upgraded"] = r.upgraded.time_since_epoch().count();
+  if (r.is_assumed)
+    text["assumed"] = true;
   return text.dump();
+}
+
+std::string_view to_string(membership state) {
+  return membership_names.at(static_cast<std::size_t>(state));
+}
+
+std::optional<membership> parse_membership(std::string_view word) {
+  const auto* const found = std::ranges::find(membership_names, word);
+  if (found == membership_names.end())
+    return std::nullopt;
+  return static_cast<membership>(found - membership_names.begin());
+}
+
+std::string to_text(const membership_record& r) {
+  return json{{"state", to_string(r.state)}, {"revision", r.revision}}.dump();
+}
+
+result<membership_record> parse_membership_record(std::string_view text) {
+  return parse<membership_record>(text, "node's state", [](const json& from) {
+    // A state of a later release gets no replicas, and still counts.
+    return membership_record{
+        parse_membership(from.at("state").get<std::string>()).value_or(membership::draining),
+        from.at("revision").get<std::uint64_t>()};
+  });
 }
 
 std::string to_text(const partition_record& r) {
@@ -242,7 +275,8 @@ result<version_record> parse_version_record(std::string_view text) {
   return parse<version_record>(text, "version record", [](const json& from) {
     return version_record{from.at("version").get<std::uint32_t>(),
                           from.value("target", std::uint32_t{0}),
-                          wall_time{milliseconds{from.value("upgraded", std::int64_t{0})}}};
+                          wall_time{milliseconds{from.value("upgraded", std::int64_t{0})}},
+                          from.value("assumed", false)};
   });
 }
 
@@ -266,12 +300,6 @@ result<partition_record> parse_partition_record(std::string_view text) {
 
 node_versions versions_of(const node_record& r) {
   return {r.protocol, r.protocol_max, r.format, r.bootstrapping};
-}
-
-std::uint64_t serial_of(std::string_view text) {
-  const auto from = json::parse(text, nullptr, false);
-  const auto found = from.find("serial");
-  return found != from.end() && found->is_number_unsigned() ? found->get<std::uint64_t>() : 0;
 }
 
 } // namespace waybill

@@ -51,6 +51,8 @@ struct topic_record {
   /// Of two records with one id, that with more renames holds.
   std::uint32_t renames = 0;
   std::string next_name{}; ///< not empty: it is being renamed, and nothing else may change it
+  /// Rises with each change from cluster version 11 on: milliseconds since 1970, or more.
+  std::uint64_t revision = 0;
 };
 
 /// Key: `nodes/NAME`; there as long as the node's process has a session with the coordinator.
@@ -70,12 +72,29 @@ struct node_record {
 
 [[nodiscard]] node_versions versions_of(const node_record& r);
 
+enum class membership : std::uint8_t {
+  active,
+  draining, ///< it gets no new replicas
+  removed   ///< it counts for nothing, and is not missed
+};
+[[nodiscard]] std::string_view to_string(membership state);
+/// None: it is not one of those words.
+[[nodiscard]] std::optional<membership> parse_membership(std::string_view word);
+
+/// Key: `members/NAME`. A node without this record is active.
+struct membership_record {
+  membership state = membership::active;
+  std::uint64_t revision = 0;
+};
+
 /// Key: `cluster/version`. A cluster without this record has the oldest version.
 struct version_record {
   std::uint32_t version = oldest_cluster_version;
   std::uint32_t target = 0; ///< the nodes are to raise their directories' format for this version
   /// Only in a node's own store: when it first ran a release with a higher version; 0: it has not.
   wall_time upgraded{};
+  /// Nodes with empty directories have taken the cluster for a new one, and it has no topic yet.
+  bool is_assumed = false;
   friend bool operator==(const version_record&, const version_record&) = default;
 };
 
@@ -96,12 +115,14 @@ inline constexpr std::string_view node_prefix = "nodes/";
 [[nodiscard]] std::string to_text(const partition_record& r);
 [[nodiscard]] std::string to_text(const node_record& r);
 [[nodiscard]] std::string to_text(const version_record& r);
+[[nodiscard]] std::string to_text(const membership_record& r);
 [[nodiscard]] std::string to_text(const stop_reservation& r);
 [[nodiscard]] std::string to_text(const backup_status& r);
 /// All @errors `damaged`: not such a record.
 [[nodiscard]] result<topic_record> parse_topic_record(std::string_view text);
 [[nodiscard]] result<partition_record> parse_partition_record(std::string_view text);
 [[nodiscard]] result<node_record> parse_node_record(std::string_view text);
+[[nodiscard]] result<membership_record> parse_membership_record(std::string_view text);
 [[nodiscard]] result<stop_reservation> parse_stop_reservation(std::string_view text);
 [[nodiscard]] result<backup_status> parse_backup_record(std::string_view text);
 /// @param text empty: there is no record

@@ -23,6 +23,11 @@ std::string known_topic_key(topic_id id) {
   return std::string{of_cluster} + std::to_string(id.value);
 }
 
+/// The same on every standby, and at most 128 characters. Ids are random, so a part suffices.
+std::string name_when_deleted(const known_topic& t) {
+  return t.name.substr(0, 96) + ".deleted-" + std::to_string(t.record.id.value % 1'000'000'000);
+}
+
 std::string deleted_key(topic_id id) { return "deleted/" + std::to_string(id.value); }
 
 std::string to_text(const known_topic& t) {

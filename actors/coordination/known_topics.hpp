@@ -20,6 +20,8 @@ struct known_topic {
   std::set<std::string> nodes{}; ///< nodes with replicas of the partitions that this node has
 };
 
+/// The name under which a standby keeps a topic that its source has deleted.
+[[nodiscard]] std::string name_when_deleted(const known_topic& t);
 /// The key of the topic's record in the store.
 [[nodiscard]] std::string known_topic_key(topic_id id);
 /// The record's text in the store.

@@ -162,7 +162,8 @@ void zookeeper_coordinator_state::tick() {
       time - down_since >= options.session_timeout)
     lost->raise("none of the ZooKeeper servers " + options.servers + " has answered for " +
                 std::to_string((time - down_since).count()) +
-                " ms: current leaders keep serving, but no new leader can be elected");
+                " ms: current leaders keep serving, but no new leader can be elected, and "
+                "retention pauses");
   const bool is_given_up = session && session_id != 0 && now_is == coordinator_session::down &&
                            time - down_since >= timeouts_max * options.session_timeout;
   if (is_given_up || (!session && time - down_since >= again_after))

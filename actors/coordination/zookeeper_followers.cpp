@@ -130,8 +130,10 @@ void zookeeper_coordinator_state::tell() {
       self->send(who, atom::changed_v, each->mirror.prefix(), news);
   }
   std::erase_if(flushes, [this](const auto& flush) {
-    if (std::ranges::none_of(readings, [&flush](const reading_ptr& each) {
-          return !each->once && each->mirror.prefix() == flush.first && !each->mirror.is_complete();
+    const auto prefixes = " " + flush.first + " ";
+    if (std::ranges::none_of(readings, [&prefixes](const reading_ptr& each) {
+          return !each->once && !each->mirror.is_complete() &&
+                 prefixes.find(" " + each->mirror.prefix() + " ") != std::string::npos;
         }))
       answer(flush.second, done{});
     return flush.second->over;

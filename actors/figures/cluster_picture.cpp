@@ -156,7 +156,7 @@ pictured_partition summary_table::draw(const topic_view& topic, std::uint32_t nu
 void summary_table::add_nodes(cluster_picture& to, const node_list& nodes, const moment& asked) {
   std::map<std::string, pictured_node> all;
   for (const auto& each : nodes)
-    all[each.name].node = {each.name, each.record, each.reachable};
+    all[each.name].node = {each.name, each.record, each.reachable, each.state};
   for (const auto& topic : to.topics)
     for (const auto& each : topic.partitions) {
       const auto& view = each.report->view;
@@ -167,7 +167,8 @@ void summary_table::add_nodes(cluster_picture& to, const node_list& nodes, const
     }
   for (auto& [name, each] : all) {
     const auto& node = each.node;
-    if (each.replicas + each.leaders == 0 && !node.reachable && node.record.clients.empty())
+    if (each.replicas + each.leaders == 0 && !node.reachable && node.record.clients.empty() &&
+        node.state != membership::draining)
       continue;
     each.node.name = name;
     const auto& from = sources_[name];

@@ -71,6 +71,7 @@ struct node_status {
   std::string name;
   node_record record;
   bool reachable = false;
+  membership state = membership::active;
 };
 
 struct pictured_node {

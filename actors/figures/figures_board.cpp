@@ -83,9 +83,15 @@ void figures_board::tell_peer(const std::string& node, bool is_reachable) {
     peer.lost = is_reachable ? wall_time{} : now();
 }
 
+void figures_board::forget_peer(const std::string& node) {
+  const std::lock_guard lock{guard_};
+  others_.peers.erase(node);
+}
+
 void figures_board::tell_clock(const std::string& node, milliseconds ahead) {
   const std::lock_guard lock{guard_};
-  others_.peers[node].clock_ahead = ahead;
+  if (const auto peer = others_.peers.find(node); peer != others_.peers.end())
+    peer->second.clock_ahead = ahead;
 }
 
 void figures_board::set_backups(std::vector<backup_status> all) {

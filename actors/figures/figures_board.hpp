@@ -157,6 +157,8 @@ public:
   void tell(const disk_figures& now);
   void tell(trash_metrics now);
   void tell_peer(const std::string& node, bool is_reachable);
+  /// The node has been removed from the cluster.
+  void forget_peer(const std::string& node);
   void tell_clock(const std::string& node, milliseconds ahead);
   void set_backups(std::vector<backup_status> all);
   /// A request over HTTP was answered. `route`: out of a fixed list.

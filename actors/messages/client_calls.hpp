@@ -217,6 +217,11 @@ struct finalize_call {
   using answer = done;
   bool dry_run = false;
 };
+struct set_membership_call {
+  using answer = done;
+  std::string node;
+  std::string state; ///< `active`, `draining` or `removed`
+};
 struct move_partition_call {
   using answer = done;
   move_wish wish;
@@ -371,17 +376,16 @@ struct restore_item_call {
   std::string user{};
   bool is_by_consumer = false; ///< of `group`: it may restore only what it may purge, dead letters
 };
-using admin_call =
-    std::variant<create_topic_call, set_topic_call, list_topics_call, describe_topic_call,
-                 delete_topic_call, find_leaders_call, list_groups_call, set_group_call,
-                 delete_group_call, seek_group_call, purge_topic_call, explain_group_call,
-                 saw_dropped_call, list_letters_call, redrive_call, audit_call, audit_edges_call,
-                 verify_call, list_alarms_call, node_stats_call, list_nodes_call,
-                 move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call,
-                 browse_call, count_group_call, close_partition_call, tell_alarms_call,
-                 finalize_call, backup_call, decide_call, list_undecided_call, list_leaders_call,
-                 group_offset_call, find_offset_call, delete_records_call, fetch_call,
-                 list_trash_call, empty_trash_call, restore_topic_call, restore_item_call>;
+using admin_call = std::variant<
+    create_topic_call, set_topic_call, list_topics_call, describe_topic_call, delete_topic_call,
+    find_leaders_call, list_groups_call, set_group_call, delete_group_call, seek_group_call,
+    purge_topic_call, explain_group_call, saw_dropped_call, list_letters_call, redrive_call,
+    audit_call, audit_edges_call, verify_call, list_alarms_call, node_stats_call, list_nodes_call,
+    move_partition_call, force_leader_call, adopt_call, trace_call, find_messages_call, browse_call,
+    count_group_call, close_partition_call, tell_alarms_call, finalize_call, backup_call,
+    decide_call, list_undecided_call, list_leaders_call, group_offset_call, find_offset_call,
+    delete_records_call, fetch_call, list_trash_call, empty_trash_call, restore_topic_call,
+    restore_item_call, set_membership_call>;
 
 /// ADMIN SESSION: what one connection asks beside publishing and consuming.
 using admin_session_actor = caf::typed_actor<

@@ -39,7 +39,8 @@ using coordinator_actor = caf::typed_actor<
     caf::replies_to<atom::list, std::string>::with<versioned_list>,
     // Tells this actor from now on of the records whose key begins so, until it ends.
     caf::reacts_to<atom::follow, record_follower_actor, std::string>,
-    // Answers when the followers of this prefix have been sent all that was written before.
+    // Answers when the followers of this prefix have been sent all that was written before. Spaces
+    // separate several prefixes.
     caf::replies_to<atom::flush, std::string>::with<done>,
     // A record that is there as long as this process lives and has a session: key, value. Written
     // anew after a session was lost. Answers once it is there.

@@ -91,6 +91,7 @@ struct node_view {
   node_record record;      ///< empty: the coordinator does not know it now
   bool reachable = false;  ///< it answers this node
   peer_actor partitions{}; ///< empty: it is this node, or cannot be reached
+  membership state = membership::active;
 };
 using node_list = std::vector<node_view>;
 
@@ -121,6 +122,8 @@ using partition_supervisor_actor = peer_actor::extend_with<record_follower_actor
     // The topic under any name. `unknown_topic` only if it is proven to be deleted for good.
     caf::replies_to<atom::resolve, exact_topic>::with<topic_ptr>,
     caf::replies_to<atom::nodes>::with<node_list>,
+    // A node's name, and the word for its new `membership`. `not_allowed`: it still has replicas.
+    caf::replies_to<atom::nodes, std::string, std::string>::with<done>,
     // Answers when it is recorded; replicas catch up and come and go after that.
     caf::replies_to<atom::move, move_wish>::with<done>,
     // Make the replica on that node the leader, whatever is lost.
@@ -142,7 +145,7 @@ using partition_supervisor_actor = peer_actor::extend_with<record_follower_actor
     caf::reacts_to<atom::peer, peer_news>,
     // To itself: look who leads this partition, and claim it if it is this node's turn.
     caf::reacts_to<atom::open, partition_id>,
-    // To itself: follow the coordinator again.
+    // To itself, at its start: follow the metadata replica.
     caf::reacts_to<atom::tick>,
     // To itself: see whose books are to be checked.
     caf::reacts_to<atom::audit>,

@@ -48,7 +48,10 @@ public:
         snapshots_{*node_->data,
                    node_->process.value / 2 +
                        static_cast<std::uint64_t>(now_of(*self).wall.time_since_epoch().count()),
-                   node_->bounds.storage.disk_free_min} {}
+                   node_->bounds.storage.disk_free_min} {
+    self->send(find_role<coordinator_actor>(self->system(), role::metadata), atom::follow_v,
+               caf::actor_cast<record_follower_actor>(self), std::string{backup_prefix});
+  }
 
   [[nodiscard]] caf::result<log_slice> read_log(partition_id partition, const log_position& after,
                                                 const log_point& commit) const {
@@ -67,13 +70,6 @@ public:
 
   void tick() {
     self_->delayed_send(self_, backup_check_interval, atom::tick_v);
-    if (const auto current = find_role<coordinator_actor>(self_->system(), role::coordinator);
-        current && current != coordinator_) {
-      coordinator_ = current;
-      is_first_list_ = true;
-      self_->send(current, atom::follow_v, caf::actor_cast<record_follower_actor>(self_),
-                  std::string{backup_prefix});
-    }
     const auto now = now_of(*self_);
     snapshots_.expire(now.steady);
     for (auto& [key, backup] : watched_)
@@ -81,8 +77,6 @@ public:
   }
 
   void changed(const versioned_list& records) {
-    if (std::exchange(is_first_list_, false))
-      watched_.clear();
     for (const auto& [key, stored] : records) {
       const auto status = parse_backup_record(stored.value);
       const auto known = watched_.find(key);
@@ -104,8 +98,6 @@ private:
   const backup_service_actor::pointer self_;
   const context_ptr node_;
   state_snapshots snapshots_;
-  coordinator_actor coordinator_;
-  bool is_first_list_ = true; ///< the next change lists all records
   std::map<std::string, watched_backup> watched_;
 };
 

@@ -5,6 +5,7 @@
 #include "actors/node/node_link.hpp"
 #include "actors/node/peer_relay.hpp"
 #include "actors/peer_board.hpp"
+#include "actors/rules/metadata/row.hpp"
 
 #include <algorithm>
 #include <map>
@@ -29,7 +30,8 @@ struct link_supervisor_state {
   struct other {
     node_record record; ///< empty if the node greeted before the coordinator named it
     node_link_actor link;
-    peer_news news; ///< the last
+    peer_news news;         ///< the last
+    bool is_listed = false; ///< it has a session with the coordinator
   };
 
   link_supervisor_actor::stateful_pointer<link_supervisor_state> self;
@@ -38,7 +40,9 @@ struct link_supervisor_state {
   peer_relay_actor relay;
   std::map<std::string, other> others;
   std::map<caf::actor_addr, std::string> guests; ///< links of nodes that have connected to this one
-  caf::actor_addr coordinator, partitions;       ///< as they were when last looked at
+  caf::actor_addr partitions;                    ///< as it was when last looked at
+  coordinator_actor records;
+  std::set<std::string> removed; ///< nodes
 
   ~link_supervisor_state() {
     for (const auto& [peer, each] : others)
@@ -59,6 +63,11 @@ struct link_supervisor_state {
           {ec::bad_argument, "cannot listen on node.actor-listen = " + listen +
                                  ": the port is in use, or the address is not this machine's"}));
     relay = spawn_peer_relay(self->system(), args.node);
+    records = find_role<coordinator_actor>(self->system(), role::metadata);
+    for (const auto prefix : {node_prefix, metadata::member_prefix})
+      self->send(records, atom::follow_v, caf::actor_cast<record_follower_actor>(self),
+                 std::string{prefix});
+    announce();
     tick();
   }
 
@@ -78,13 +87,12 @@ struct link_supervisor_state {
             .lowest_protocol = [node = args.node] { return node->cluster_version.load(); }};
   }
 
-  /// A restarted sibling knows nothing. A new coordinator is told this node's address again. A new
-  /// partition supervisor is told the reachable nodes, and those nodes get its handle.
+  /// A restarted partition supervisor is told the reachable nodes, and those nodes get its handle.
   void tick() {
     self->delayed_send(self, look_interval, atom::tick_v);
-    const auto records = find_role<coordinator_actor>(self->system(), role::coordinator);
-    if (records)
-      announce(records);
+    if (args.record != with_versions(args.record, *args.node)) // an upgrade has been finalized
+      announce();
+    end_removed_links();
     const auto now =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
     if (!now || now.address() == partitions)
@@ -93,7 +101,7 @@ struct link_supervisor_state {
     partitions = now.address();
     for (auto& [peer, each] : others) {
       self->send(now, atom::peer_v, each.news);
-      if (!is_first && connects_to(args.node->node, peer))
+      if (!is_first && each.link && connects_to(args.node->node, peer))
         begin_link(peer, each); // greets again
     }
     for (const auto& [guest, peer] : guests)
@@ -102,26 +110,44 @@ struct link_supervisor_state {
                    greeting_of(*args.node, *self));
   }
 
-  /// The record changes when an upgrade is finalized.
-  void announce(const coordinator_actor& records) {
-    const bool is_new = std::exchange(coordinator, records.address()) != records.address();
-    const auto before = std::exchange(args.record, with_versions(args.record, *args.node));
-    if (is_new || args.record != before)
-      self->request(records, caf::infinite, atom::announce_v, node_key(args.node->node),
-                    to_text(args.record)) // it waits for the coordinator as long as it takes
-          .then([](done) {}, [](const caf::error&) {});
-    if (is_new)
-      self->send(records, atom::follow_v, caf::actor_cast<record_follower_actor>(self),
-                 std::string{node_prefix});
+  void announce() {
+    args.record = with_versions(args.record, *args.node);
+    self->request(records, caf::infinite, atom::announce_v, node_key(args.node->node),
+                  to_text(args.record))
+        .then([](done) {}, [](const caf::error&) {});
   }
 
-  void changed(const versioned_list& records) {
-    for (const auto& [key, stored] : records) {
+  void take_states(const versioned_list& changes) {
+    for (const auto& [key, stored] : changes) {
+      const auto peer = key.substr(metadata::member_prefix.size());
+      const auto record = parse_membership_record(stored.value);
+      if (record && record->state == membership::removed)
+        removed.insert(peer);
+      else
+        removed.erase(peer);
+    }
+  }
+
+  /// Its address may go to another machine. It is called again if it starts anew.
+  void end_removed_links() {
+    for (const auto& peer : removed)
+      if (const auto found = others.find(peer); found != others.end() && found->second.link &&
+                                                !found->second.is_listed &&
+                                                found->second.news.now != peer_news::state::up)
+        self->send_exit(std::exchange(found->second.link, node_link_actor{}),
+                        caf::exit_reason::user_shutdown);
+  }
+
+  void changed(const versioned_list& changes) {
+    for (const auto& [key, stored] : changes) {
       const auto peer = key.substr(node_prefix.size());
       const auto record = parse_node_record(stored.value);
+      if (const auto found = others.find(peer); found != others.end())
+        found->second.is_listed = false;
       if (peer == args.node->node || stored.version == 0 || !record)
         continue; // a node that is gone is still called: perhaps only its session ended
       auto& each = others[peer];
+      each.is_listed = true;
       if (each.link && each.record.process == record->process &&
           each.record.actors == record->actors)
         continue; // new versions are no reason to break a link
@@ -197,8 +223,11 @@ link_supervisor(link_supervisor_actor::stateful_pointer<link_supervisor_state> s
   self->set_down_handler([&state](const caf::down_msg& down) { state.guest_down(down.source); });
   state.start(std::move(args));
   return {
-      [&state](atom::changed, const std::string&, const versioned_list& records) {
-        state.changed(records);
+      [&state](atom::changed, const std::string& prefix, const versioned_list& records) {
+        if (prefix == node_prefix)
+          state.changed(records);
+        else
+          state.take_states(records);
       },
       [](atom::session, coordinator_session) {},
       [&state](atom::hello, const node_greeting& from) { return state.hello(from); },

@@ -4,6 +4,7 @@
 #include "actors/coordination/embedded_coordinator.hpp"
 #include "actors/coordination/zookeeper_coordinator.hpp"
 #include "actors/figures/figures_desk.hpp"
+#include "actors/metadata/metadata_actor.hpp"
 #include "actors/node/alarm_desk.hpp"
 #include "actors/node/backup_service.hpp"
 #include "actors/node/extension_supervisor.hpp"
@@ -23,11 +24,21 @@ namespace waybill {
 namespace {
 
 /// In the order in which they are started; they end in the opposite one.
-constexpr std::array roles{
-    role::alarm_desk,  role::extensions,        role::storage_writer, role::storage_reader,
-    role::auditor,     role::onlooker,          role::fetcher,        role::figures_desk,
-    role::coordinator, role::version_keeper,    role::backup_service, role::partition_supervisor,
-    role::links,       role::session_supervisor};
+constexpr std::array roles{role::alarm_desk,
+                           role::extensions,
+                           role::storage_writer,
+                           role::storage_reader,
+                           role::auditor,
+                           role::onlooker,
+                           role::fetcher,
+                           role::figures_desk,
+                           role::coordinator,
+                           role::metadata,
+                           role::version_keeper,
+                           role::backup_service,
+                           role::partition_supervisor,
+                           role::links,
+                           role::session_supervisor};
 constexpr std::chrono::seconds stop_patience{30};
 constexpr std::uint64_t log_waiting_max = 10'000; ///< alarms that wait to be written
 
@@ -89,6 +100,8 @@ struct node_supervisor_state {
       return strong(spawn_zookeeper_coordinator(system, args.node, args.cluster->coordinator));
     if (what == role::coordinator)
       return strong(spawn_embedded_coordinator(system, args.node));
+    if (what == role::metadata)
+      return strong(spawn_metadata_actor(system, args.node));
     if (what == role::version_keeper)
       return strong(spawn_version_keeper(system, args.node));
     if (what == role::backup_service)
@@ -133,6 +146,8 @@ struct node_supervisor_state {
     const auto why = to_failure(down.reason);
     if (what == role::storage_writer)
       return fail({ec::storage_failed, why.detail});
+    if (what == role::metadata) // its subscriptions last as long as the node
+      return fail({ec::internal, "the metadata replica has stopped: " + why.detail});
     if (!intensity->may_restart(now_of(*self).steady))
       return fail(
           {ec::internal,

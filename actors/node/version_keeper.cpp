@@ -5,6 +5,7 @@
 
 #include "actors/limit_gauge.hpp"
 #include "actors/partition/actor_hosts.hpp"
+#include "actors/rules/metadata/row.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 
 #include <algorithm>
@@ -34,25 +35,24 @@ public:
       saved_ = **stored;
     const auto own = parse_own_version(saved_);
     upgraded_ = own && own->upgraded != wall_time{} ? own->upgraded : node_->started;
+    is_assumed_ = own && own->is_assumed;
+    for (const auto prefix : {cluster_prefix, node_prefix, metadata::member_prefix})
+      self->send(metadata_, atom::follow_v, caf::actor_cast<record_follower_actor>(self),
+                 std::string{prefix});
   }
 
   void tick() {
     self_->delayed_send(self_, version_check_interval, atom::tick_v);
-    if (const auto now = find_role<coordinator_actor>(self_->system(), role::coordinator);
-        now && now != coordinator_) {
-      coordinator_ = now;
-      record_.reset();
-      running_.reset();
-      for (const auto prefix : {cluster_prefix, node_prefix})
-        self_->send(now, atom::follow_v, caf::actor_cast<record_follower_actor>(self_),
-                    std::string{prefix});
-    }
     step();
   }
 
   void changed(const std::string& prefix, const versioned_list& records) {
     if (prefix == node_prefix)
       take_nodes(records);
+    else if (prefix == metadata::member_prefix)
+      take_members(records);
+    else if (prefix == topic_prefix)
+      has_topic_ = has_topic_ || !records.empty();
     else if (const auto found =
                  std::ranges::find(records, version_key, &versioned_list::value_type::first);
              found != records.end())
@@ -104,6 +104,17 @@ private:
         running_->erase(key.substr(node_prefix.size()));
   }
 
+  void take_members(const versioned_list& records) {
+    for (const auto& [key, stored] : records) {
+      const auto node = key.substr(metadata::member_prefix.size());
+      if (const auto r = parse_membership_record(stored.value);
+          r && r->state == membership::removed)
+        removed_.insert(node);
+      else
+        removed_.erase(node);
+    }
+  }
+
   /// This node's own record may be late, and a single node has none.
   [[nodiscard]] versions_by_node running() const {
     auto all = running_.value_or(versions_by_node{});
@@ -118,14 +129,15 @@ private:
     if (!running_ || !node_->coordinator_up)
       return answer(failure{ec::overloaded, "ZooKeeper cannot be reached; try again"});
     when_answered<versioned_list>(
-        self_->request(coordinator_, timeout(), atom::list_v, std::string{"partitions/"}),
-        [answer](const result<versioned_list>& listed) {
+        self_->request(metadata_, timeout(), atom::list_v, std::string{"partitions/"}),
+        [this, answer](const result<versioned_list>& listed) {
           if (!listed)
             return answer(listed.error());
           node_names nodes;
           for (const auto& [key, stored] : *listed)
             if (const auto record = parse_partition_record(stored.value))
               nodes.insert(record->replicas.begin(), record->replicas.end());
+          std::erase_if(nodes, [this](const std::string& each) { return removed_.contains(each); });
           answer(nodes);
         });
   }
@@ -152,14 +164,25 @@ private:
       write(*record);
   }
 
+  /// Whether a node with older data has come to a cluster that was taken for a new one.
+  [[nodiscard]] bool is_refuted(const version_record& record) const {
+    return record.is_assumed && initial_version(running()) < record.version;
+  }
+
   /// The format comes first: nothing new is stored in a directory that the old release would open.
   void follow(const version_record& record) {
+    if (is_refuted(record))
+      return;
     const auto version = std::min(record.version, newest_cluster_version);
     raise_format_for(version);
-    if (format_ && !node_->has_version(version)) {
+    if (format_ && (!node_->has_version(version) || is_assumed_)) {
       node_->cluster_version = version;
       node_->is_bootstrapping = false;
+      is_assumed_ = record.is_assumed;
     }
+    if (record.is_assumed && !std::exchange(follows_topics_, true))
+      self_->send(metadata_, atom::follow_v, caf::actor_cast<record_follower_actor>(self_),
+                  std::string{topic_prefix});
     if (record.target > version)
       raise_format_for(record.target);
   }
@@ -174,7 +197,11 @@ private:
       return;
     list_replicas([this](const result<node_names>& found) {
       is_surveying_ = false;
-      const auto age = found && running_ ? age_of_cluster(running(), *found) : cluster_age::unknown;
+      auto age = found && running_ ? age_of_cluster(running(), *found) : cluster_age::unknown;
+      if (found && age == cluster_age::unknown && node_->cluster.is_single_node)
+        age = cluster_age::created;
+      if (age == cluster_age::created && record_ && record_->version != 0)
+        age = cluster_age::existing;
       if (age == cluster_age::unknown)
         return;
       if (age == cluster_age::created)
@@ -227,7 +254,8 @@ private:
 
   void save() {
     const version_record own{.version = node_->cluster_version,
-                             .upgraded = has_newest_version() ? wall_time{} : upgraded_};
+                             .upgraded = has_newest_version() ? wall_time{} : upgraded_,
+                             .is_assumed = is_assumed_};
     const auto text = std::string{own_version_head} + to_text(own);
     if (node_->is_bootstrapping || saved_ == text || !has_room())
       return;
@@ -236,21 +264,26 @@ private:
                    atom::record_v, record_list{{own_version_key, text}});
   }
 
-  /// Neither number ever falls, so the higher of this node's and the coordinator's counts.
   void write(const version_record& record) {
     auto wanted = record;
-    wanted.version = std::max(wanted.version, node_->cluster_version.load());
-    if (node_->is_bootstrapping && initial_version_)
-      wanted.version = std::max(wanted.version, *initial_version_);
+    if (is_refuted(record))
+      wanted = {.version = initial_version(running())};
+    else if (record.is_assumed)
+      wanted.is_assumed = !has_topic_; // from then on the directories hold what needs this version
+    else if (node_->is_bootstrapping && initial_version_ && record_->version == 0)
+      wanted = {.version = *initial_version_, .is_assumed = *initial_version_ > record.version};
+    else if (!node_->cluster.is_clustered) // its directory's format may say more
+      wanted.version = std::max(wanted.version, node_->cluster_version.load());
     if (!requests_.empty()) {
       auto& raised = nodes_that_can_go_back(running()).empty() ? wanted.version : wanted.target;
       raised = std::max(raised, newest_cluster_version);
+      wanted.is_assumed = false;
     }
     if (wanted == record || is_writing_ || (!node_->cluster.is_clustered && !has_room()))
       return;
     is_writing_ = true;
     when_answered<versioned_record>( // the result also comes as a change
-        self_->request(coordinator_, timeout(), atom::put_v, std::string{version_key},
+        self_->request(metadata_, timeout(), atom::put_v, std::string{version_key},
                        record_->version, to_text(wanted)),
         [this](const result<versioned_record>&) { is_writing_ = false; });
   }
@@ -259,7 +292,10 @@ private:
   const context_ptr node_;
   standing_alarm unfinished_;
   wall_time upgraded_; ///< when this node first ran this release
-  coordinator_actor coordinator_;
+  const coordinator_actor metadata_ = find_role<coordinator_actor>(self_->system(), role::metadata);
+  std::set<std::string> removed_; ///< nodes
+  bool is_assumed_ = false;       ///< the version that this node runs at
+  bool follows_topics_ = false, has_topic_ = false;
   std::optional<versioned_record> record_;  ///< none: not read yet
   std::optional<versions_by_node> running_; ///< likewise
   std::string saved_;                       ///< in the node's store
@@ -291,6 +327,12 @@ keep_version(version_keeper_actor::stateful_pointer<state_holder<version_keeper>
 }
 
 } // namespace
+
+std::optional<version_record> stored_cluster_version(const store& data) {
+  const auto stored = data.record(own_version_key);
+  const auto record = stored && *stored ? parse_own_version(**stored) : failure{};
+  return record ? std::optional{*record} : std::nullopt;
+}
 
 result<void> load_cluster_version(node_context& node) {
   const auto stored = node.data->record(own_version_key);

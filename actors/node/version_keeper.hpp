@@ -1,6 +1,5 @@
-// Keeps the node at its cluster's version, writes that version back to a coordinator that has lost
-// it, and raises it on request. Runs on its own thread, because it syncs the directory's format.
-// Source: docs/upgrading.md.
+// Keeps the node at its cluster's version, and raises that on request. Runs on its own thread,
+// because it syncs the directory's format. Source: docs/upgrading.md.
 #pragma once
 
 #include "actors/context.hpp"
@@ -16,6 +15,8 @@ using version_keeper_actor = record_follower_actor::extend<
     // To itself.
     caf::reacts_to<atom::tick>>;
 
+/// The version that a node last ran at on this directory; none: no node has, or nobody can tell.
+[[nodiscard]] std::optional<version_record> stored_cluster_version(const store& data);
 /// Sets the `cluster_version` and `is_bootstrapping` that a node starts with, from its store alone.
 [[nodiscard]] result<void> load_cluster_version(node_context& node);
 

@@ -1,6 +1,7 @@
 // The table of a partition supervisor's messages, and those that concern several of its parts.
 #include "actors/partition/partition_supervisor.hpp"
 
+#include "actors/metadata/metadata_client.hpp"
 #include "actors/partition/receipt_survey.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 
@@ -45,9 +46,45 @@ void hear_peer(supervisor& all, const peer_news& news) {
   all.look_for_leaders(news.now == peer_state::up ? std::string{} : news.node);
 }
 
-void lose_actor(supervisor& all, const caf::down_msg& down) {
-  if (all.coordinator.lose(down.source))
+void follow_metadata(const supervisor& all) {
+  all.scope.follow(doubt_prefix);
+  if (all.scope.is_clustered())
+    all.scope.follow(metadata::member_prefix);
+  all.scope.follow(topic_prefix);
+  if (all.scope.is_clustered())
+    all.scope.follow(node_prefix);
+}
+
+void take_records(supervisor& all, const std::string& prefix, versioned_list records) {
+  if (prefix == topic_prefix)
+    return all.topics.take(std::move(records));
+  if (prefix == doubt_prefix)
+    return all.topics.take_doubt(records);
+  if (prefix == metadata::member_prefix)
+    return all.peers.take_states(records);
+  const bool is_first = all.peers.listed().empty();
+  const auto gone = all.peers.take(records);
+  all.topics.forget_views(); // they tell where clients find the leaders' nodes
+  for (const auto& node : gone)
+    all.look_for_leaders(node);
+  if (is_first)
+    all.look_for_leaders({});
+}
+
+void take_session(supervisor& all, coordinator_session now) {
+  auto& node = *all.scope.node;
+  const bool is_up = now == coordinator_session::up;
+  node.figures->coordinator_up = node.coordinator_up = is_up;
+  all.scope.elections().set_answering(is_up);
+  if (!is_up)
     return;
+  all.peers.begin_session();
+  all.topics.read_unread();
+  all.topics.for_each_copy(
+      [at = all.scope.now()](own_copy& each) { each.keeper().session_begun(at); });
+}
+
+void lose_actor(supervisor& all, const caf::down_msg& down) {
   const auto id = all.scope.forget(down.source);
   if (auto* const copy = id ? all.topics.copy_of(*id) : nullptr) {
     copy->child_ended(down);
@@ -64,7 +101,7 @@ void with_copy(supervisor& all, partition_id id, Visit visit) {
 
 void look_at_partition(supervisor& all, partition_id id) {
   with_copy(all, id, [](own_copy& copy) { copy.look(); });
-  all.recall.recall(id.topic);
+  all.stored.check_gone(id.topic);
 }
 
 caf::result<following> follow_here(supervisor& all, const follow_request& call) {
@@ -209,7 +246,7 @@ auto messages_of_trash(supervisor& all) {
         return by_desk<topic_ptr>(all, all.trash, &topic_trash::handle, request);
       },
       [&all](atom::resolve, exact_topic which) {
-        return by_desk<topic_ptr>(all, all.recall, &topic_recall::resolve, which.id);
+        return by_desk<topic_ptr>(all, all.stored, &stored_topics::resolve, which.id);
       },
       [&all](atom::tidy) { all.trash.look(); },
   };
@@ -217,15 +254,18 @@ auto messages_of_trash(supervisor& all) {
 
 auto messages_of_own_node(supervisor& all) {
   return std::tuple{
-      // The coordinator.
+      // The metadata replica.
       [&all](atom::changed, text prefix, versioned_list& records) {
-        all.coordinator.changed(prefix, std::move(records));
+        take_records(all, prefix, std::move(records));
       },
-      [&all](atom::session, coordinator_session now) { all.coordinator.session(now); },
+      [&all](atom::session, coordinator_session now) { take_session(all, now); },
       // Sessions.
       [&all](atom::resolve, text name) { return all.topics.resolve(name); },
       [&all](atom::list) { return all.topics.list(); },
       [&all](atom::nodes) { return all.peers.list(); },
+      [&all](atom::nodes, text node, text state) {
+        return by_desk<void>(all, all.members, &membership_handler::set, node, state);
+      },
       [&all](atom::create, text name, const topic_wish& wish) {
         return by_desk<void>(all, all.desk, &topic_desk::create, name, wish);
       },
@@ -261,7 +301,7 @@ auto messages_of_own_node(supervisor& all) {
       },
       // Timers, and the node supervisor.
       [&all](atom::open, partition_id id) { look_at_partition(all, id); },
-      [&all](atom::tick) { all.coordinator.follow(); },
+      [&all](atom::tick) { follow_metadata(all); },
       [&all](atom::audit) { all.audits.look(); },
       [&all](atom::open) { return by_desk<void>(all, all.desk, &topic_desk::await_start); },
       [&all](atom::stop) { return stop_leaders(all); },
@@ -273,7 +313,7 @@ partition_supervisor(partition_supervisor_actor::stateful_pointer<state_holder<s
                      context_ptr node) {
   auto& all = self->state.held.emplace(self, std::move(node));
   self->set_down_handler([&all](const caf::down_msg& down) { lose_actor(all, down); });
-  all.coordinator.follow();
+  self->send(self, atom::tick_v);
   return std::make_from_tuple<partition_supervisor_actor::behavior_type>(
       std::tuple_cat(messages_of_peers(all), messages_of_own_node(all), messages_of_trash(all)));
 }

@@ -127,7 +127,7 @@ struct admin_calls {
   /// Adds the facts from the coordinator's record of the partition.
   void describe_by_record(partition_id id, partition_view view,
                           std::function<void(partition_view)> then) {
-    if (!args.node->cluster.is_clustered)
+    if (!args.node->cluster.is_clustered || !args.node->coordinator_up)
       return then(std::move(view));
     const auto coordinator = find_role<coordinator_actor>(self->system(), role::coordinator);
     self->request(coordinator, patience(), atom::get_v, partition_key(id))

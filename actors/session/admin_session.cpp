@@ -2,11 +2,11 @@
 #include "actors/session/admin_session.hpp"
 
 #include "actors/figures/connection_registry.hpp"
-#include "actors/node/version_keeper.hpp"
 #include "actors/process_figures.hpp"
 #include "actors/rules/serving/fetch_handler.hpp"
 #include "actors/session/admin_letter_calls.hpp"
 #include "actors/session/backup_calls.hpp"
+#include "actors/session/cluster_calls.hpp"
 #include "actors/session/count_sum.hpp"
 #include "actors/session/edge_survey.hpp"
 #include "actors/session/fetch_calls.hpp"
@@ -28,16 +28,6 @@ constexpr milliseconds follow_patience_max{60'000};
 /// A leader describes itself from memory. One that does not answer by then has ended, perhaps with
 /// its node.
 constexpr milliseconds describe_patience{3'000};
-
-node_list shown(node_list nodes, const list_nodes_call& what) {
-  if (what.only_addresses)
-    for (auto& each : nodes) {
-      each.record.actors.clear();
-      each.record.rack.clear();
-      each.reachable = false;
-    }
-  return nodes;
-}
 
 } // namespace
 
@@ -411,7 +401,7 @@ struct admin_session_state : admin_letter_calls {
     serve_backup_call(*this, call, request);
   }
 
-  /// The calls about the trash.
+  /// The calls about the trash and the cluster.
   void operator()(call_id call, const auto& request) { serve(*this, call, request); }
 
   // ---- Alarms -----------------------------------------------------------------------------------
@@ -433,33 +423,6 @@ struct admin_session_state : admin_letter_calls {
               answer(call, alarms_answer{args.node->started, news});
             },
             pass_error{this, call});
-  }
-
-  // ---- The cluster ------------------------------------------------------------------------------
-
-  void operator()(call_id call, const list_nodes_call& what) {
-    self->request(partitions(), patience(), atom::nodes_v)
-        .then([this, call, what](const node_list& nodes) { answer(call, shown(nodes, what)); },
-              pass_error{this, call});
-  }
-  void operator()(call_id call, const finalize_call& what) {
-    const auto keeper = find_role<version_keeper_actor>(self->system(), role::version_keeper);
-    if (what.dry_run)
-      forward(call, what, self->request(keeper, patience() * 4, atom::verify_v));
-    else
-      forward(call, what, self->request(keeper, patience() * 4, atom::finalize_v));
-  }
-  void operator()(call_id call, const move_partition_call& what) {
-    forward(call, what, self->request(partitions(), patience() * 4, atom::move_v, what.wish));
-  }
-  void operator()(call_id call, const force_leader_call& what) {
-    forward(call, what,
-            self->request(partitions(), patience() * 4, atom::force_v, what.topic, what.partition,
-                          what.node));
-  }
-
-  void operator()(call_id call, const adopt_call& what) {
-    forward(call, what, self->request(partitions(), patience() * 4, atom::adopt_v, what.wish));
   }
 
   // ---- The process ------------------------------------------------------------------------------

@@ -1,7 +1,6 @@
 // Sends reads to a partition's leader; reads the catalog and keeps the notes at the coordinator.
 #include "actors/session/backup_calls.hpp"
 
-#include "actors/access/user_records.hpp"
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/backup/backup_notes.hpp"
 #include "actors/rules/backup/catalog.hpp"
@@ -9,21 +8,6 @@
 namespace waybill {
 
 namespace {
-
-/// After a restore, or a loss of the coordinator's data, the nodes have users that they have not
-/// written back yet.
-result<void> add_newer_users(const store& data, catalog_records& catalog) {
-  const auto own = data.records(std::string{security_prefix});
-  if (!own)
-    return own.error();
-  for (const auto& [key, stored] : *own) {
-    auto text = stored.substr(stored.find('\n') + 1);
-    const auto found = catalog.find(key);
-    if (serial_of(text) > (found == catalog.end() ? 0 : serial_of(found->second)))
-      catalog[key] = std::move(text);
-  }
-  return {};
-}
 
 /// A copy of it goes with each request that is under way.
 struct backup_handler {
@@ -38,7 +22,7 @@ struct backup_handler {
   }
 
   [[nodiscard]] coordinator_actor coordinator() const {
-    return find_role<coordinator_actor>(session.self->system(), role::coordinator);
+    return find_role<coordinator_actor>(session.self->system(), role::metadata);
   }
 
   void with_records(std::string_view prefix,
@@ -53,15 +37,41 @@ struct backup_handler {
         });
   }
 
+  /// A backup must not take a lost topic for a deleted one.
+  void prove_deleted(const partition_ref& partition) const {
+    when_answered<versioned_record>(
+        session.self->request(coordinator(), session.patience(), atom::get_v,
+                              deleted_key(partition.id.topic)),
+        [*this, name = partition.topic](const result<versioned_record>& evidence) {
+          if (!evidence)
+            return session.answer(call, evidence.error());
+          session.answer(call,
+                         evidence->version != 0
+                             ? failure{ec::unknown_topic, "the topic \"" + name + "\" was deleted"}
+                             : failure{ec::not_found,
+                                       "this node does not know the topic, and nothing says "
+                                       "that it was deleted"});
+        });
+  }
+
   void with_leader(const partition_ref& partition,
                    const std::function<void(const partition_leader_actor&)>& then) const {
-    session.with_leader(
-        call, partition.topic, partition.id.number,
-        [*this, partition, then](partition_id id, const partition_leader_actor& leader) {
-          if (id == partition.id)
-            return then(leader);
-          session.answer(call, failure{ec::unknown_topic, "the topic \"" + partition.topic +
-                                                              "\" was deleted and created again"});
+    when_answered<topic_ptr>(
+        session.self->request(session.partitions(), session.patience(), atom::resolve_v,
+                              exact_topic{partition.id.topic}),
+        [*this, partition, then](const result<topic_ptr>& topic) {
+          if (!topic && (topic.error().code == ec::unknown_topic ||
+                         topic.error().code == ec::partition_offline))
+            return prove_deleted(partition);
+          if (!topic)
+            return session.answer(call, topic.error());
+          session.with_leader(
+              call, (*topic)->name, partition.id.number,
+              [*this, partition, then](partition_id id, const partition_leader_actor& leader) {
+                if (id == partition.id)
+                  return then(leader);
+                session.answer(call, failure{ec::overloaded, "the topic is being changed; repeat"});
+              });
         });
   }
 
@@ -81,8 +91,24 @@ struct backup_handler {
     });
   }
 
-  /// The flush makes a ZooKeeper server that lags catch up first.
+  /// A client takes `unreachable` as the advice to try another node.
   void read_catalog() const {
+    const auto& node = *session.args.node;
+    if (node.coordinator_up)
+      return flush_and_read();
+    when_answered<node_list>(
+        session.self->request(session.partitions(), session.patience(), atom::nodes_v),
+        [*this, name = node.node](const result<node_list>& all) {
+          if (!all || all->size() == 1 || std::ranges::count(*all, true, &node_view::reachable) > 1)
+            return flush_and_read();
+          session.answer(
+              call, failure{ec::unreachable,
+                            "node " + name + " can reach neither ZooKeeper nor any other node"});
+        });
+  }
+
+  /// The flush makes a ZooKeeper server that lags catch up first.
+  void flush_and_read() const {
     when_answered<void>(session.self->request(coordinator(), session.patience(), atom::flush_v,
                                               std::string{recorded_epochs_prefix}),
                         [*this](const result<void>& flushed) {
@@ -110,12 +136,9 @@ struct backup_handler {
     if (next < catalog_prefixes.size())
       return with_records(catalog_prefixes[next], [*this, catalog, next](const auto& records) {
         for (const auto& [key, record] : records)
-          if (belongs_in_catalog(key))
-            catalog->emplace(key, record.value);
+          catalog->emplace(key, record.value);
         read_records(catalog, next + 1);
       });
-    if (const auto added = add_newer_users(*session.args.node->data, *catalog); !added)
-      return session.answer(call, added.error());
     auto bytes = encode_catalog(*catalog);
     if (bytes.size() > catalog_bytes_max)
       return session.answer(

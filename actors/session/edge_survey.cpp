@@ -58,7 +58,8 @@ void survey_edges(admin_calls& session, call_id call) {
           [&session, call](const node_list& nodes) {
             const auto survey = std::make_shared<edge_survey>(edge_survey{session, call});
             for (const auto& each : nodes)
-              ask_for_edges(survey, each);
+              if (each.reachable || each.state == membership::active)
+                ask_for_edges(survey, each);
             survey->one_less();
           },
           [&session, call](const caf::error& why) { session.refuse(call, why); });

@@ -1,6 +1,7 @@
 // Plans and creates in rounds, and logs each new error once.
 #include "apps/node/initial_definitions.hpp"
 
+#include "actors/metadata/metadata_client.hpp"
 #include "net/admin/blocking_api.hpp"
 #include "net/admin/definitions/apply.hpp"
 #include "net/admin/text.hpp"
@@ -16,9 +17,23 @@ constexpr milliseconds definition_call_timeout{5'000}, definition_retry_max{30'0
 /// Until then, errors are expected: the other nodes are starting, and create the same things.
 constexpr milliseconds quiet_definition_retry{2'000};
 
+/// Declaring a policy replaces one that was set since the plan was made.
+bool has_come_meanwhile(admin_api& cluster, const admin::planned_change& change) {
+  const auto* const wanted = std::get_if<model::amqp_definitions>(&change.request);
+  if (!wanted || wanted->policies.empty())
+    return false;
+  const auto& policy = wanted->policies.front();
+  return std::ranges::any_of(admin::granted_amqp(cluster).policies, [&policy](const auto& each) {
+    return each.vhost == policy.vhost && each.name == policy.name;
+  });
+}
+
+/// @param is_confirmed false: what seems to be missing may be lost, and other nodes may have it
 /// @returns why some things are still missing
 std::vector<std::string> create_missing(admin_api& cluster, const admin::definitions& wanted,
+                                        const std::atomic<bool>& is_confirmed,
                                         const initial_definitions::log_functions& log) {
+  const bool was_confirmed = is_confirmed;
   const auto plan = admin::make_plan(cluster, wanted, admin::plan_scope::missing);
   auto errors = plan.conflicts;
   for (const auto& each : plan.changes) {
@@ -26,7 +41,14 @@ std::vector<std::string> create_missing(admin_api& cluster, const admin::definit
       errors.push_back("only `waybill apply --yes` may " + admin::change_text(each));
       continue;
     }
+    // The plan guards topics itself, and a cluster of one node needs one to be confirmed.
+    if (each.kind != "topic" && each.kind != "group" && !(was_confirmed && is_confirmed)) {
+      errors.push_back("most nodes must answer before this one may " + admin::change_text(each));
+      continue;
+    }
     try {
+      if (has_come_meanwhile(cluster, each))
+        continue;
       admin::apply_change(cluster, each);
       log.info("node.definitions: " + admin::change_text(each));
     } catch (const client_error& e) {
@@ -39,7 +61,7 @@ std::vector<std::string> create_missing(admin_api& cluster, const admin::definit
 }
 
 void create_until_done(const std::stop_token& stop, frontend::request_dispatcher& requests,
-                       const admin::definitions& wanted,
+                       const admin::definitions& wanted, const std::atomic<bool>& is_confirmed,
                        const initial_definitions::log_functions& log) {
   const frontend::client_login owner{
       {.by = identity::kind::owner, .user = "(owner)", .is_here = true}, {}};
@@ -52,7 +74,7 @@ void create_until_done(const std::stop_token& stop, frontend::request_dispatcher
   for (milliseconds retry{250};; retry = std::min(2 * retry, definition_retry_max)) {
     std::vector<std::string> errors;
     try {
-      errors = create_missing(cluster, wanted, log);
+      errors = create_missing(cluster, wanted, is_confirmed, log);
     } catch (const client_error& e) {
       errors = {e.what()};
     }
@@ -82,14 +104,19 @@ result<void> initial_definitions::read(const std::filesystem::path& file) {
   }
 }
 
-void initial_definitions::start(const frontend::server& server, log_functions log) {
+void initial_definitions::start(const frontend::server& server, const metadata_client& metadata,
+                                log_functions log) {
   if (!wanted_)
     return;
+  const auto is_confirmed = std::make_shared<std::atomic<bool>>(false);
+  metadata.subscribe(doubt_prefix, [is_confirmed](const metadata_news& news) {
+    *is_confirmed = news.status.is_confirmed;
+  });
   requests_ = std::make_shared<frontend::request_dispatcher>(server, "node.definitions");
-  thread_ = std::jthread{
-      [requests = requests_, wanted = wanted_, log = std::move(log)](const std::stop_token& stop) {
-        create_until_done(stop, *requests, *wanted, log);
-      }};
+  thread_ = std::jthread{[requests = requests_, wanted = wanted_, is_confirmed,
+                          log = std::move(log)](const std::stop_token& stop) {
+    create_until_done(stop, *requests, *wanted, *is_confirmed, log);
+  }};
 }
 
 } // namespace waybill

@@ -19,6 +19,8 @@ class request_dispatcher;
 class server;
 } // namespace frontend
 
+class metadata_client;
+
 /// It ends after the server, and before the actor system.
 class initial_definitions {
 public:
@@ -29,7 +31,7 @@ public:
   /// Reads the file and its passwords. @errors `bad_argument`, with the place of the mistake
   [[nodiscard]] result<void> read(const std::filesystem::path& file);
   /// Does nothing unless a file was read. The calls are made as the node's owner.
-  void start(const frontend::server& server, log_functions log);
+  void start(const frontend::server& server, const metadata_client& metadata, log_functions log);
   /// Returns when no call is under way, which may take the timeout of one.
   void stop() { thread_ = {}; }
 

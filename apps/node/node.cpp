@@ -2,6 +2,7 @@
 #include "apps/node/node.hpp"
 
 #include "actors/extension_board.hpp"
+#include "actors/metadata/metadata_client.hpp"
 #include "actors/node/alarm_log.hpp"
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/node_supervisor.hpp"
@@ -90,9 +91,10 @@ kafka::gateway_options kafka_options_of(const node_settings& from) {
 
 /// The actors that a node cannot serve without. The storage readers are left out: a long walk of
 /// theirs is no hang.
-constexpr std::array<std::pair<caf::atom_value, std::string_view>, 5> needed{{
+constexpr std::array<std::pair<caf::atom_value, std::string_view>, 6> needed{{
     {role::storage_writer, "the storage writer"},
     {role::coordinator, "the coordinator"},
+    {role::metadata, "the metadata replica"},
     {role::partition_supervisor, "the partition supervisor"},
     {role::session_supervisor, "the session supervisor"},
     {role::alarm_desk, "the alarm manager"},
@@ -188,7 +190,8 @@ struct node::impl {
                         .session_timeout = settings.coordinator.session_timeout,
                         .replica_lag = settings.node.replica_lag,
                         .upgrade_alarm_after = settings.node.upgrade_alarm_after,
-                        .broadcast_grace = settings.node.broadcast_grace};
+                        .broadcast_grace = settings.node.broadcast_grace,
+                        .is_single_node = settings.coordinator.is_single_node};
     if (auto loaded = load_cluster_version(*context); !loaded)
       return loaded;
     context->extensions.fill(config.extensions(), places_of(settings));
@@ -213,8 +216,9 @@ struct node::impl {
     closed->serve(*system);
     if (const auto listening = listen(); !listening)
       return listening;
-    definitions->start(*server, {std::bind_front(options.log, log_level::info),
-                                 std::bind_front(options.log, log_level::warning)});
+    definitions->start(*server, metadata_client{*system},
+                       {std::bind_front(options.log, log_level::info),
+                        std::bind_front(options.log, log_level::warning)});
     if (front) {
       front->opens(parts_for_api());
       front->serves([this](milliseconds patience) { return well(patience); });
@@ -350,7 +354,9 @@ struct node::impl {
     std::vector<std::pair<std::string_view, decltype(ask(nullptr))>> asked;
     asked.emplace_back("the node supervisor", ask(caf::actor_cast<caf::strong_actor_ptr>(root)));
     for (const auto& [role, words] : needed)
-      if (const auto now = system->registry().get(role))
+      // A cluster's node serves without ZooKeeper, whose client blocks while DNS is silent.
+      if (const auto now = system->registry().get(role);
+          now && !(role == role::coordinator && context->cluster.is_clustered))
         asked.emplace_back(words, ask(now));
     result<void> outcome;
     for (auto& [words, answer] : asked)

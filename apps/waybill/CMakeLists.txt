@@ -47,7 +47,7 @@ add_library(waybill_commands STATIC
   node/node.cpp node/node_can_stop.cpp node/partition.cpp node/partition_moves.cpp node/rebalance.cpp
   publish/input_options.cpp publish/line_sender.cpp publish/other_input.cpp publish/publish.cpp
   publish/preparing.cpp publish/publish_options.cpp
-  restore/commands.cpp restore/definitions.cpp restore/from_archive.cpp restore/from_cluster.cpp
+  restore/commands.cpp restore/definitions.cpp restore/catalog_as_of.cpp restore/from_archive.cpp restore/from_cluster.cpp
   restore/refetch.cpp restore/report.cpp restore/source_changes.cpp restore/standby.cpp
   restore/read_ahead.cpp restore/standby_source.cpp restore/target.cpp
   tables/database_arguments.cpp tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp

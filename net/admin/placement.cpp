@@ -2,6 +2,7 @@
 #include "net/admin/placement.hpp"
 
 #include "net/admin/text.hpp"
+#include "net/client/ask.hpp"
 
 #include <algorithm>
 #include <map>
@@ -9,6 +10,9 @@
 namespace waybill::admin {
 
 namespace {
+
+constexpr int removal_tries_max = 5;
+constexpr milliseconds removal_retry_interval{200};
 
 /// Nothing is moved unless everything can be moved.
 void check_drained(const std::string& topic, const partition_info& before,
@@ -28,6 +32,27 @@ void check_drained(const std::string& topic, const partition_info& before,
     throw client_error{
         {ec::limit_reached, why + ", or run with one replica fewer (--fewer-replicas)"}};
 }
+
+/// Without a leader nothing can be copied, and the node may have what no other has.
+void check_has_leader(const std::string& topic, const partition_info& p, const std::string& node) {
+  const auto name = partition_text(topic, p.number);
+  if (p.state == "leading" || !(contains(p.in_sync, node) || p.replicas.size() == 1))
+    return;
+  throw client_error{
+      {ec::not_allowed, "Node " + node + " may have the last replica of " + name +
+                            ", which has no leader: start the node. To give up its messages, "
+                            "delete the topic or run `waybill partition force-leader` first."}};
+}
+
+void set_membership(admin_api& cluster, const std::string& node, const char* state) {
+  ask(cluster, model::set_membership_request{node, state});
+}
+
+struct activated_node {
+  std::string_view node, membership;
+};
+WAYBILL_TABLE(activated_node, "NodeActivated", "",
+              {WAYBILL_JSON(node, "node"), WAYBILL_JSON(membership, "membership")});
 
 struct rebalance_plan {
   std::vector<partition_move> moves;
@@ -52,6 +77,10 @@ std::string node_load::state() const {
   return node.clients.empty() && !node.reachable ? "away" : node.reachable ? "up" : "unreachable";
 }
 
+bool node_load::is_missed() const {
+  return state() != "up" && (replicas + leaders > 0 || !node.is_leaving());
+}
+
 std::vector<node_load> loads_of(const std::vector<node_info>& nodes,
                                 const std::vector<topic_info>& topics) {
   std::map<std::string, node_load> all;
@@ -67,7 +96,7 @@ std::vector<node_load> loads_of(const std::vector<node_info>& nodes,
   std::vector<node_load> result;
   for (auto& [name, each] : all) {
     each.node.name = name;
-    if (each.replicas > 0 || each.leaders > 0 || each.state() != "away")
+    if (each.replicas > 0 || each.leaders > 0 || each.state() != "away" || each.node.is_leaving())
       result.push_back(std::move(each));
   }
   return result;
@@ -91,7 +120,7 @@ WAYBILL_TABLE(partition_move, "", "",
               });
 
 void add_placement_schemas(schema_set& to) {
-  to.add<rebalance_plan, moved_partitions, drained_node>();
+  to.add<rebalance_plan, moved_partitions, drained_node, activated_node>();
 }
 
 json node_json(const node_load& load) { return json_of(load); }
@@ -122,7 +151,7 @@ std::vector<roomy_node> roomy(const std::vector<node_info>& nodes) {
   const auto live = live_nodes(nodes);
   std::vector<roomy_node> result;
   for (const auto& each : nodes)
-    if (live.contains(each.name))
+    if (live.contains(each.name) && !each.is_leaving())
       result.push_back({.name = each.name, .rack = each.rack});
   return result;
 }
@@ -173,7 +202,59 @@ std::vector<partition_move> moves_off(admin_api& depot, const drain_wish& s) {
 
 json drain_node(admin_api& depot, const drain_wish& s, const moving_hooks& hooks) {
   const auto plan = [&] { return moves_off(depot, s); };
+  static_cast<void>(plan()); // a drain that is refused changes nothing
+  const auto nodes = depot.list_nodes();
+  const auto found = std::ranges::find(nodes, s.node, &node_info::name);
+  // A node of release 0.2.0 knows no states.
+  if (!nodes.front().membership.empty() && (found == nodes.end() || !found->is_leaving()))
+    set_membership(depot, s.node, "draining");
   return json_of(drained_node{s.node, carry_out_all(depot, plan, s.within, hooks)});
+}
+
+json remove_node(admin_api& cluster, const drain_wish& s, const moving_hooks& hooks) {
+  check_removable(cluster, s);
+  const auto known = loads_of(cluster.list_nodes(), cluster.list_topics_with_trash());
+  if (std::ranges::none_of(known, [&s](const auto& each) { return each.node.name == s.node; })) {
+    set_membership(cluster, s.node, "removed"); // it may still count for majorities
+    return json_of(drained_node{s.node, 0});
+  }
+  auto drained = drain_node(cluster, s, hooks);
+  // A leader records the last change of its replicas a moment after it has made it.
+  for (int tries = 1;; ++tries) {
+    try {
+      set_membership(cluster, s.node, "removed");
+      return drained;
+    } catch (const client_error& e) {
+      if (e.code() != ec::not_allowed || tries == removal_tries_max || hooks.is_stopped())
+        throw;
+    }
+    pause(removal_retry_interval, hooks.is_stopped);
+    static_cast<void>(drain_node(cluster, s, hooks));
+  }
+}
+
+void check_removable(admin_api& cluster, const drain_wish& s) {
+  const auto nodes = cluster.list_nodes();
+  const auto stays = [&s](const node_info& each) {
+    return each.name != s.node && !each.is_leaving();
+  };
+  if (std::ranges::none_of(nodes, stays))
+    throw client_error{
+        {ec::not_allowed,
+         "Node " + s.node + " cannot be removed: the cluster has no other active node."}};
+  for (const auto& [topic, p] : placed_partitions(cluster.list_topics_with_trash()).partitions)
+    if (contains(p.replicas, s.node) || contains(p.in_sync, s.node))
+      check_has_leader(topic, p, s.node);
+}
+
+json activate_node(admin_api& cluster, const std::string& node) {
+  const auto nodes = loads_of(cluster.list_nodes(), cluster.list_topics());
+  if (std::ranges::none_of(nodes,
+                           [&node](const node_load& each) { return each.node.name == node; }))
+    throw client_error{{ec::not_found, "The cluster has no node \"" + node +
+                                           "\". Start a removed node before you activate it."}};
+  set_membership(cluster, node, "active");
+  return json_of(activated_node{node, "active"});
 }
 
 } // namespace waybill::admin

@@ -13,9 +13,11 @@ struct node_load {
   /// "up", "away", or "unreachable": the coordinator knows the node, but the node that was asked
   /// cannot reach it.
   [[nodiscard]] std::string state() const;
+  /// Whether the cluster lacks something without it.
+  [[nodiscard]] bool is_missed() const;
 };
 WAYBILL_HAS_TABLE(node_load);
-/// All nodes, including those that are away but should have replicas.
+/// All nodes, including those that are away but should have replicas or await their removal.
 [[nodiscard]] std::vector<node_load> loads_of(const std::vector<node_info>& nodes,
                                               const std::vector<topic_info>& topics);
 [[nodiscard]] json node_json(const node_load& load);
@@ -48,7 +50,15 @@ struct drain_wish {
 /// The partitions that must go elsewhere, with their targets. Moves under way are included.
 /// @throws client_error: the node is not known, or not everything can be moved
 std::vector<partition_move> moves_off(admin_api& depot, const drain_wish& s);
-/// Carries out such moves until there are none. Throws as `carry_out`.
+/// Records the node as draining, and carries out such moves until there are none. Throws as
+/// `carry_out`.
 [[nodiscard]] json drain_node(admin_api& depot, const drain_wish& s, const moving_hooks& hooks);
+/// @throws client_error `not_allowed`: it may have the last replica of a partition, or is the last
+///   active node
+void check_removable(admin_api& cluster, const drain_wish& s);
+/// Drains the node, and records it as removed. Throws likewise.
+[[nodiscard]] json remove_node(admin_api& cluster, const drain_wish& s, const moving_hooks& hooks);
+/// Cancels a drain or a removal. No replica moves back.
+[[nodiscard]] json activate_node(admin_api& cluster, const std::string& node);
 
 } // namespace waybill::admin

@@ -1,4 +1,4 @@
-// Applies the coordinator's news, and makes sure of it when an answer depends on that.
+// Applies the metadata replica's news, and makes sure of it when an answer depends on that.
 #include "net/amqp/catalog.hpp"
 
 #include "storage/model/entry.hpp"
@@ -7,6 +7,8 @@
 namespace waybill::amqp {
 
 namespace {
+
+using request_kind = metadata_request::kind;
 
 /// Beyond it the view counts as doubtful, and what it does know goes on working.
 constexpr milliseconds flush_patience{2'000};
@@ -21,17 +23,15 @@ catalog::catalog(bridge& over, std::function<void(const queue_ptr&)> changed)
                  near_limit{over.node().bounds.amqp.exchanges_max}},
       bindings_{over.alarms(), "amqp.bindings-max", "",
                 near_limit{over.node().bounds.amqp.bindings_max}},
-      synced_{over.on()}, recovery_alarm_{over.alarms(), "amqp-routes-lost", over.node().node,
-                                          alarm_level::critical},
-      relay_{over.on(), std::string{record_prefix}, std::bind_front(&catalog::take, this)} {
-  if (over.node().cluster.is_clustered)
-    open_replica();
+      synced_{over.on()}, recovering_at_{over.on().now()}, metadata_{over.on()} {
+  status_ = {.may_lack_routes = is_clustered(), .is_alone = is_clustered()};
+  metadata_.subscribe(record_prefix, std::bind_front(&catalog::take, this));
 }
 
 void catalog::tick() {
-  relay_.tick();
-  if (sync_)
-    tick_sync();
+  if (replica_.is_recovering)
+    recovering_at_ = bridge_.on().now();
+  synced_.notify(); // those who wait look at their deadlines
 }
 
 failure catalog::out_of_step() {
@@ -44,18 +44,21 @@ entity_id catalog::draw_id() {
   return entity_id{hash_of(tls::random_text(22)).low | not_predeclared};
 }
 
-void catalog::take(const versioned_list& records, news_kind kind) {
-  if (sync_)
-    return take_for_replica(records, kind);
-  const std::lock_guard lock{view_guard_};
-  if (kind == news_kind::everything)
-    for (const auto& key : view_.keys())
-      if (!is_unrecorded(key))
-        view_.take(key, 0, {});
-  for (const auto& [key, each] : records)
-    apply(key, each.version, each.value);
-  is_listed_ = true;
-  look_at_gauges();
+void catalog::take(const metadata_news& news) {
+  if (replica_.is_in_step && !news.status.is_in_step)
+    ++interruptions_;
+  if (replica_.is_recovering)
+    recovering_at_ = bridge_.on().now();
+  replica_ = news.status;
+  {
+    const std::lock_guard lock{view_guard_};
+    for (const auto& [key, each] : news.records)
+      apply(key, each.version, each.value);
+    status_ = {.may_lack_routes = replica_.may_lack_records, .is_alone = replica_.is_alone};
+    look_at_gauges();
+  }
+  is_listed_ = news.is_listed && !is_clustered();
+  synced_.notify();
 }
 
 void catalog::apply(const std::string& key, std::uint64_t version, std::string_view text) {
@@ -87,14 +90,15 @@ freshness catalog::freshness_at(read_mark when) const {
 }
 
 task<> catalog::flush_while_wanted() {
-  const record_errand errand{.what = record_errand::kind::flush, .patience = flush_patience};
+  const metadata_request request{
+      request_kind::flush, std::string{record_prefix}, {}, flush_patience};
   const auto is_starting = [this] { // the other nodes usually answer within moments
-    return !is_in_step() || (recovered_for() < flush_patience && awaits_peers());
+    return !is_in_step() || (recovered_for() < flush_patience && replica_.may_lack_records);
   };
   while (wanted_ > begun_) {
     ++begun_;
     const auto until = bridge_.on().now() + flush_patience;
-    const auto told = co_await run(errand);
+    const auto told = co_await metadata_.ask(request);
     while (told && is_starting() && bridge_.on().now() < until)
       co_await synced_.next();
     if (told && is_in_step())
@@ -124,7 +128,7 @@ task<freshness> catalog::catch_up(read_mark when) {
 // ---- Reading and writing ------------------------------------------------------------------------
 
 pending<result<versioned_record>> catalog::get(std::string key) {
-  return run({.key = std::move(key), .patience = request_timeout()});
+  return metadata_.ask({.key = std::move(key), .timeout = request_timeout()});
 }
 
 task<result<bool>> catalog::write(std::string key, std::string value, write_wait wait) {
@@ -135,11 +139,11 @@ task<result<bool>> catalog::write(std::string key, std::string value, write_wait
     co_return false;
   }
   const auto began_in = interruptions_;
-  const record_errand errand{record_errand::kind::put,
-                             key,
-                             {is_unrecorded(key) ? 0 : view_.version_of(key), value},
-                             request_timeout()};
-  const auto after = co_await run(errand);
+  const metadata_request request{request_kind::put,
+                                 key,
+                                 {is_unrecorded(key) ? 0 : view_.version_of(key), value},
+                                 request_timeout()};
+  const auto after = co_await metadata_.ask(request);
   if (!after)
     co_return after.error();
   const bool is_written = after->value == value;
@@ -148,8 +152,11 @@ task<result<bool>> catalog::write(std::string key, std::string value, write_wait
     const auto known = co_await flush(mark());
     is_confirmed = known == freshness::fresh;
   }
-  if (is_confirmed && sync_ && wait == write_wait::replica)
-    is_confirmed = co_await await_replica(began_in);
+  if (is_confirmed && is_clustered() && wait == write_wait::replica) {
+    const metadata_request storing{.what = request_kind::store, .timeout = request_timeout()};
+    const auto stored = co_await metadata_.ask(storing);
+    is_confirmed = stored && interruptions_ == began_in;
+  }
   if (!is_confirmed)
     co_return failure{ec::timed_out, "the coordinator has not confirmed the change; try again"};
   co_return is_written;

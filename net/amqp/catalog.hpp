@@ -1,25 +1,19 @@
-// This node's view of the AMQP records, and the way to change them. The coordinator's news alone
-// changes the view, and a write is answered once its news has come. On the first loop; the
-// others read the view under a lock, so a change that was answered holds on every loop.
-//
-// In a cluster the node also keeps a replica of the records on its disk, and writes it back if the
-// coordinator loses them. The view stands still until the coordinator can be trusted again.
+// This node's view of the AMQP records, and the way to change them. The metadata replica's news
+// alone changes the view, and a write is answered once its news has come. On the first loop; the
+// others read the view under a lock, so a change that was answered holds on every loop. The view
+// does not change while the coordinator cannot be trusted.
 #pragma once
 
 #include "actors/limit_gauge.hpp"
 #include "actors/rules/amqp/refusal.hpp"
 #include "actors/rules/amqp/topology.hpp"
-#include "actors/rules/amqp/topology_sync.hpp"
 #include "net/amqp/bridge.hpp"
-#include "net/frontend/record_relay.hpp"
+#include "net/frontend/loop_metadata.hpp"
 #include "storage/model/assert.hpp"
 
 #include <shared_mutex>
 
 namespace waybill::amqp {
-
-using frontend::news_kind;
-using frontend::record_errand;
 
 /// How many catch-ups had begun when something was read from a client.
 using read_mark = tagged<struct read_mark_tag>;
@@ -98,10 +92,14 @@ public:
   void tick();
 
   /// Whether the coordinator's records count: it is known to have lost none of this node's.
-  [[nodiscard]] bool is_in_step() const { return !sync_ || sync_->is_in_step(); }
+  [[nodiscard]] bool is_in_step() const { return !is_clustered() || replica_.is_in_step; }
+  /// Whether a policy is known not to be outdated, so that it may be applied.
+  [[nodiscard]] bool is_confirmed() const { return !is_clustered() || replica_.is_confirmed; }
+  /// Whether a queue may be deleted because of a setting.
+  [[nodiscard]] bool may_discard() const { return replica_.may_discard; }
   /// How long clients have been able to declare again, since the start or the last recovery.
   [[nodiscard]] milliseconds recovered_for() const {
-    return sync_ ? bridge_.on().now() - recovering_at_ : milliseconds::max();
+    return is_clustered() ? bridge_.on().now() - recovering_at_ : milliseconds::max();
   }
   /// The answer to what cannot be done while the node is not in step.
   [[nodiscard]] static failure out_of_step();
@@ -120,10 +118,8 @@ public:
   [[nodiscard]] static entity_id draw_id();
 
 private:
-  [[nodiscard]] pending<result<versioned_record>> run(record_errand errand) {
-    return relay_.run(std::move(errand));
-  }
-  void take(const versioned_list& records, news_kind kind);
+  [[nodiscard]] bool is_clustered() const { return bridge_.node().cluster.is_clustered; }
+  void take(const metadata_news& news);
   void apply(const std::string& key, std::uint64_t version, std::string_view text);
   void look_at_gauges();
   [[nodiscard]] milliseconds request_timeout() const {
@@ -131,29 +127,6 @@ private:
   }
   [[nodiscard]] task<> flush_while_wanted();
   [[nodiscard]] task<freshness> flush(read_mark when);
-
-  // In a cluster: catalog_sync.cpp.
-  void open_replica();
-  [[nodiscard]] bool awaits_peers() const;
-  /// After each change of the markers or of the recovery. @pre `view_guard_` is held
-  void update_status();
-  /// The same, when the view stays as it is.
-  void apply_status();
-  [[nodiscard]] task<> look_for_older_peer();
-  void take_for_replica(const versioned_list& records, news_kind kind);
-  void apply_trusted();
-  [[nodiscard]] bool can_store();
-  void tick_sync();
-  void start_sync();
-  [[nodiscard]] task<> sync_while_needed();
-  /// @returns false: the next step needs news, or time
-  [[nodiscard]] task<bool> sync_step();
-  /// @returns false: a record was another by then @pre `changes` outlives the task
-  [[nodiscard]] task<result<bool>> write_all(const record_changes& changes);
-  /// Waits until the replica has stored what the view has now.
-  /// @returns false: not in time, or the session has broken since that count
-  [[nodiscard]] task<bool> await_replica(std::uint64_t interruptions);
-  void report_recovery();
 
   bridge& bridge_;
   const std::function<void(const queue_ptr&)> changed_;
@@ -166,19 +139,12 @@ private:
   std::uint64_t wanted_ = 0;
   signal flushed_;
   limit_gauge exchanges_, bindings_;
-  std::optional<topology_sync> sync_; ///< a single node's store is its coordinator
-  std::uint64_t interruptions_ = 0;
-  std::uint64_t applied_ = 0, awaited_ = 0, tried_ = 0,
-                stored_ = 0; ///< counts of changes to the view
+  metadata_status replica_;
+  std::uint64_t interruptions_ = 0; ///< times that the node has ceased to be in step
   signal synced_;
-  std::optional<pending<bool>> pause_; ///< between two steps; a write that waits ends it
-  standing_alarm recovery_alarm_;
-  std::string recovery_detail_;
   milliseconds recovering_at_{}; ///< when it was last seen so
-  bool has_heard_peers_ = false; ///< most of them, as of `update_status`
-  bool has_older_peer_ = false;  ///< one of release 0.1.0 has been seen since the start
-  frontend::record_relay relay_;
-  task<> flushing_, syncing_, surveying_;
+  frontend::loop_metadata metadata_;
+  task<> flushing_;
 };
 
 } // namespace waybill::amqp

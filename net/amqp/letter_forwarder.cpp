@@ -19,6 +19,9 @@ redrive_call removal_of(const queue_record& queue, discard_cause cause,
     call.discard.setting = "dead-letter-exchange, to a queue in memory";
   else if (cause != discard_cause::none)
     call.discard.setting = cause == discard_cause::length_limit ? "max-length" : "message-ttl";
+  if (is_routine(cause) && queue.policy && queue.policy->revision > 0)
+    call.discard.setting += ", with policy " + queue.policy->name + ", revision " +
+                            std::to_string(queue.policy->revision);
   return call;
 }
 

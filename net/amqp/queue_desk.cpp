@@ -162,7 +162,7 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
   if ((queue->applied == wanted && !ends_owing) || queue->in_memory)
     co_return result<void>{};
   const auto known = co_await records_.catch_up();
-  if (known != freshness::fresh || current(*queue) != queue)
+  if (known != freshness::fresh || !records_.is_confirmed() || current(*queue) != queue)
     co_return changed;
   const auto key = queue_key(queue->vhost, queue->name);
   auto next = *queue;

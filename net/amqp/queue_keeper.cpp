@@ -208,6 +208,8 @@ task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
   if (owner != queue_desk::life::dead) {
     if (!span)
       co_return for_owner;
+    if (!records_.may_discard())
+      co_return again_soon;
     const count_wish looking;
     const auto counted = co_await queues_.count(queue, looking);
     if (!counted)

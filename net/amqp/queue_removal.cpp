@@ -91,8 +91,7 @@ task<result<void>> queue_desk::check_deleted(std::string topic, topic_id id) {
   const auto deleted = co_await records_.get(deleted_key(id));
   if (!deleted)
     co_return deleted.error();
-  const auto known = find_known_topic(*bridge_.node().data, id);
-  if (deleted->version != 0 || (known && known->record.deleted))
+  if (deleted->version != 0)
     co_return result<void>{};
   co_return failure{ec::partition_offline,
                     "the coordinator has lost the topic " + topic +
@@ -268,7 +267,10 @@ task<result<close_verdict>> queue_desk::retire(queue_ptr queue, close_wish wish,
     queue = before; // a consumer has the record from when it began
   wish.if_no_letters = queue->may_owe_letters();
   const auto until = bridge_.on().now() + letters_patience;
-  const auto why = deletion_for(cause);
+  auto why = deletion_for(cause);
+  if (cause == removal_cause::unused && queue->policy && queue->policy->revision > 0)
+    why.by =
+        "policy " + queue->policy->name + ", revision " + std::to_string(queue->policy->revision);
   auto removed = co_await remove(queue, wish, why);
   while (removed && *removed == close_verdict::not_empty && bridge_.on().now() < until) {
     co_await bridge_.sleep(removal_pause);

@@ -115,6 +115,8 @@ private:
     }
     last_ = a.value.error();
     is_refused_ = true;
+    if (last_.code == ec::unreachable)
+      net->try_others(last_.detail);
     net->tasks().add(
         net->timer().afterDelay(to_kj(again_after)).then([weak = this->weak_from_this(), id] {
           if (const auto self = weak.lock(); self && id == self->asking_)

@@ -7,7 +7,7 @@ waybill_units(waybill_loop HOT all .)
 add_library(waybill_frontend STATIC
   access_topic.cpp append.cpp appender.cpp ask.cpp client_context.cpp connection.cpp connection_table.cpp
   custom_protocol.cpp delivery_buffer.cpp listeners.cpp loop.cpp needs.cpp node_services.cpp producer.cpp
-  record_relay.cpp server.cpp session.cpp settle.cpp subscription.cpp user_accounts.cpp users.cpp
+  server.cpp session.cpp settle.cpp subscription.cpp user_accounts.cpp users.cpp
   admin_client.cpp admin_requests.cpp user_requests.cpp views.cpp trash_views.cpp audit_views.cpp metric_views.cpp
   request_dispatcher.cpp request_publish.cpp request_take.cpp)
 target_link_libraries(waybill_frontend PUBLIC waybill_model waybill_access waybill_actors waybill_loop waybill_tls)

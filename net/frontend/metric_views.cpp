@@ -17,7 +17,7 @@ topic_info to_model(const topic_label& from) {
 }
 
 node_info to_model(const node_status& from) {
-  return to_model(node_view{from.name, from.record, from.reachable});
+  return to_model(node_view{from.name, from.record, from.reachable, {}, from.state});
 }
 
 } // namespace waybill::frontend

@@ -141,6 +141,9 @@ struct terms_by_call {
     return {{{only_reads ? see_group : consume, c.topic, c.request.group}}};
   }
 
+  call_terms operator()(const set_membership_call& c) const {
+    return {{need{}}, "node " + c.node + " becomes " + c.state};
+  }
   call_terms operator()(const move_partition_call& c) const {
     return {{need{}}, "partition move " + c.wish.topic + in_partition(c.wish.partition)};
   }

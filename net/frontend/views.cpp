@@ -265,7 +265,8 @@ node_info to_model(const node_list::value_type& from) {
           .release = record.release,
           .cluster_version = record.protocol,
           .format = record.format,
-          .cluster_version_max = record.protocol_max};
+          .cluster_version_max = record.protocol_max,
+          .membership = std::string{to_string(from.state)}};
 }
 
 node_stats to_model(const figures_ptr& from) {

@@ -14,8 +14,9 @@ struct replica_counts {
 
 /// A client may ask for more, and gets no fewer.
 replica_counts default_replicas(const exchange& call) {
-  return call.client.node().context->cluster.is_clustered ? replica_counts{3, 2}
-                                                          : replica_counts{1, 1};
+  const auto& cluster = call.client.node().context->cluster;
+  const bool is_alone = cluster.is_single_node && call.gateway.brokers.node_count() == 1;
+  return cluster.is_clustered && !is_alone ? replica_counts{3, 2} : replica_counts{1, 1};
 }
 
 bool is_open_topic(const resource& which) {

@@ -1,4 +1,4 @@
-// One compare-and-set enters the node, takes its producer ids, and restores what was lost.
+// One compare-and-set enters the node and takes its producer ids.
 #include "net/kafka/broker_registry.hpp"
 
 #include "tls/authority.hpp"
@@ -7,9 +7,6 @@ namespace waybill::kafka {
 
 namespace {
 
-constexpr auto broker_table_prefix = "kafka/cluster/";
-/// In the coordinator, and in the node's store.
-constexpr auto broker_table_key = "kafka/cluster/brokers";
 constexpr milliseconds registry_tick_interval{250};
 /// Partitions take a low id that they do not know for a forgotten one, so no block gets old.
 constexpr milliseconds producer_id_block_age_max{600'000};
@@ -26,20 +23,11 @@ broker_registry::broker_registry(frontend::loop& home, const gateway_options& op
                          options.host,
                          options.port,
                          options.rack},
-      admin_{home, {home.node().bounds().storage.request_timeout}},
-      table_relay_{home, broker_table_prefix,
-                   [this](const versioned_list& records, frontend::news_kind kind) {
-                     take_table(records, kind);
-                   }} {
+      admin_{home, {home.node().bounds().storage.request_timeout}}, metadata_{home} {
   const auto& node = *home.node().context;
-  if (const auto found = node.data->record(broker_table_key); found && *found)
-    stored_ = **found;
-  table_ = parse_broker_table(stored_);
+  metadata_.subscribe(broker_table_prefix, std::bind_front(&broker_registry::take_table, this));
   if (node.cluster.is_clustered) {
-    partition_relay_.emplace(home, "partitions/",
-                             [this](const versioned_list& records, frontend::news_kind kind) {
-                               take_partitions(records, kind);
-                             });
+    metadata_.subscribe("partitions/", std::bind_front(&broker_registry::take_partitions, this));
     for (const auto& [id, each] : node.data->recovered())
       unknown_replicas_.emplace(id.topic, id);
   }
@@ -101,20 +89,19 @@ std::optional<std::int64_t> broker_registry::take_producer_id() {
 
 // ---- The first loop -----------------------------------------------------------------------------
 
-void broker_registry::take_table(const versioned_list& records, frontend::news_kind kind) {
-  if (kind == frontend::news_kind::everything)
-    recorded_.emplace();
-  for (const auto& [key, record] : records)
-    if (key == broker_table_key)
-      recorded_ = record;
+void broker_registry::take_table(const metadata_news& news) {
+  is_listed_ = news.is_listed;
+  for (const auto& [key, record] : news.records) {
+    const std::lock_guard lock{guard_};
+    table_ = parse_broker_table(record.value);
+  }
+  list_live();
   start_update();
 }
 
-void broker_registry::take_partitions(const versioned_list& records, frontend::news_kind kind) {
+void broker_registry::take_partitions(const metadata_news& news) {
   const std::lock_guard lock{guard_};
-  if (kind == frontend::news_kind::everything)
-    replicas_.clear();
-  for (const auto& [key, record] : records) {
+  for (const auto& [key, record] : news.records) {
     replicas_.erase(key);
     if (record.version == 0)
       continue;
@@ -129,17 +116,16 @@ void broker_registry::take_partitions(const versioned_list& records, frontend::n
 
 void broker_registry::tick() {
   home_.after(registry_tick_interval, [this] { tick(); });
-  table_relay_.tick();
   check_replicas();
   start_update();
-  if (!partition_relay_ || std::exchange(is_listing_nodes_, true))
+  if (!home_.node().context->cluster.is_clustered || std::exchange(is_listing_nodes_, true))
     return;
-  partition_relay_->tick();
   admin_.ask(list_nodes_call{}, [this](client_answer&& answer) {
     is_listing_nodes_ = false;
     if (auto* const nodes = std::get_if<node_list>(&answer)) {
       nodes_ = std::move(*nodes);
-      node_count_ = nodes_.size();
+      node_count_ = std::max<std::size_t>(
+          1, std::ranges::count(nodes_, membership::active, &node_view::state));
       list_live();
     }
   });
@@ -170,6 +156,8 @@ void broker_registry::list_live() {
   live_.clear();
   for (const auto& each : table_.brokers) {
     const auto node = std::ranges::find(nodes_, each.node, &node_view::name);
+    if (node != nodes_.end() && node->state == membership::removed && each.node != self_.node)
+      continue;
     if (each.process == self_.process ||
         (node != nodes_.end() && (node->record.process == each.process ||
                                   (node->record.process == process_id{} && node->reachable))))
@@ -185,10 +173,11 @@ bool broker_registry::needs_producer_ids() const {
 
 void broker_registry::start_update() {
   const auto* const entered = table_.find(self_.node);
-  const bool is_current = entered && entered->has_unknown_replicas == !unknown_replicas_.empty();
-  if (updating_.is_running() || !recorded_ ||
+  const bool is_current = entered && entered->process == self_.process &&
+                          entered->has_unknown_replicas == !unknown_replicas_.empty();
+  if (updating_.is_running() || !is_listed_ ||
       !home_.node().context->has_version(cluster_version_0_2) ||
-      (recorded_->value == stored_ && is_current && !needs_producer_ids()))
+      (is_current && !needs_producer_ids()))
     return;
   updating_ = update();
   updating_.start();
@@ -196,7 +185,11 @@ void broker_registry::start_update() {
 
 frontend::task<> broker_registry::update() {
   const auto timeout = home_.node().bounds().storage.request_timeout;
-  auto next = merge_tables(parse_broker_table(recorded_->value), table_);
+  const metadata_request read{.key = std::string{broker_table_key}, .timeout = timeout};
+  const auto before = co_await metadata_.ask(read);
+  if (!before)
+    co_return;
+  auto next = merge_tables(parse_broker_table(before->value), table_);
   if (next.cluster_id.empty())
     next = {draw_cluster_id(), tls::time_now()};
   auto self = self_;
@@ -205,32 +198,20 @@ frontend::task<> broker_registry::update() {
     self.producer_ids_end = next_producer_id(next, tls::time_now()) + producer_id_block;
   enter_broker(next, self);
   const auto text = table_text(next);
-  if (const auto before = *recorded_; text != before.value) {
-    const frontend::record_errand write{
-        frontend::record_errand::kind::put, broker_table_key, {before.version, text}, timeout};
-    const auto after = co_await table_relay_.run(write);
-    if (after && recorded_->version == before.version) // else the news is at least as recent
-      recorded_ = *after;
-    if (!after || after->value != text)
-      co_return;
-  }
+  const metadata_request write{
+      metadata_request::kind::put, read.key, {before->version, text}, timeout};
+  const auto after = co_await metadata_.ask(write);
+  if (!after || after->value != text)
+    co_return;
   {
     const std::lock_guard lock{guard_};
-    table_ = std::move(next);
     if (self.producer_ids_end > 0) {
       producer_ids_end_ = self.producer_ids_end;
       next_producer_id_ = producer_ids_end_ - producer_id_block;
       block_taken_at_ = home_.now();
     }
   }
-  list_live();
   is_registered_ = true;
-  frontend::record_errand remember{.what = frontend::record_errand::kind::store,
-                                   .patience = timeout};
-  remember.lines.emplace_back(broker_table_key, text);
-  const auto written = co_await table_relay_.run(remember);
-  if (written)
-    stored_ = text;
 }
 
 } // namespace waybill::kafka

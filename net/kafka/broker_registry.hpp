@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/rules/kafka/admin_messages.hpp"
-#include "net/frontend/record_relay.hpp"
+#include "net/frontend/loop_metadata.hpp"
 #include "net/kafka/gateway.hpp"
 #include "net/kafka/request.hpp"
 
@@ -32,8 +32,8 @@ private:
     std::vector<std::string> all, in_sync;
   };
 
-  void take_table(const versioned_list& records, frontend::news_kind kind);
-  void take_partitions(const versioned_list& records, frontend::news_kind kind);
+  void take_table(const metadata_news& news);
+  void take_partitions(const metadata_news& news);
   void tick();
   void check_replicas();
   void start_update();
@@ -44,10 +44,8 @@ private:
   frontend::loop& home_;
   const broker_info self_;
   frontend::admin_client admin_;
-  frontend::record_relay table_relay_;
-  std::optional<frontend::record_relay> partition_relay_; ///< in a cluster
-  std::optional<versioned_record> recorded_;              ///< none: not read yet
-  std::string stored_;                                    ///< the table in this node's store
+  frontend::loop_metadata metadata_;
+  bool is_listed_ = false; ///< the table has been read
   node_list nodes_;
   /// A replica of each stored topic that the coordinator has not listed since the node's start.
   std::map<topic_id, partition_id> unknown_replicas_;

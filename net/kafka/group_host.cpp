@@ -1,15 +1,11 @@
 // Who coordinates a group, its record, and the calls that reach its coordinator.
 #include "net/kafka/group_host.hpp"
 
-#include "storage/store.hpp"
-
 namespace waybill::kafka {
 
 namespace {
 
 constexpr milliseconds group_tick{100}, group_record_timeout{5'000};
-/// How long nodes may take to write back the topics that ZooKeeper has lost.
-constexpr milliseconds write_back_duration{30'000};
 /// Of the groups that one node coordinates.
 constexpr std::size_t owned_bytes_max = 128u << 20;
 constexpr std::size_t listed_members_max = 1'000; ///< of a group, times their topics
@@ -37,15 +33,9 @@ group_members members_to_show(const group_state& state, std::size_t listed_max) 
 } // namespace
 
 group_host::group_host(frontend::loop& home, const broker_list& brokers)
-    : home_{home}, node_{*home.node().context}, brokers_{brokers},
-      relay_{home, std::string{group_prefix},
-             [this](const versioned_list& records, frontend::news_kind kind) {
-               take_news(records, kind);
-             }},
-      interrupted_at_{home.now()}, timer_{home.start_timer(group_tick, [this] { tick(); })},
-      import_{import_restored()} {
-  if (!node_.development)
-    import_.start();
+    : home_{home}, node_{*home.node().context}, brokers_{brokers}, metadata_{home},
+      timer_{home.start_timer(group_tick, [this] { tick(); })} {
+  metadata_.subscribe(group_prefix, std::bind_front(&group_host::take_news, this));
 }
 
 // ---- Calls --------------------------------------------------------------------------------------
@@ -178,14 +168,9 @@ frontend::task<error> group_host::join_or_sync(group_ptr group, group_call& call
 void group_host::tick() {
   timer_ = home_.start_timer(group_tick, [this] { tick(); });
   const auto now = home_.now();
-  if (!node_.coordinator_up || brokers_.awaits_adoption())
-    interrupted_at_ = now;
-  is_recovering_ = now < interrupted_at_ + write_back_duration;
   const bool scans = now >= next_scan_;
-  if (scans) {
+  if (scans)
     next_scan_ = now + retry_interval;
-    relay_.tick();
-  }
   if (!node_.coordinator_up)
     return;
   for (const auto& [key, group] : owned_) {
@@ -246,7 +231,9 @@ std::vector<group_state> group_host::all_recorded() const {
   return all;
 }
 
-bool group_host::may_lack_topics() const { return !node_.development && is_recovering_; }
+bool group_host::may_lack_topics() const {
+  return !node_.development && (!is_confirmed_ || brokers_.awaits_adoption());
+}
 
 void group_host::publish(const std::string& key, const group_state* state) {
   auto& registry = *node_.figures->clients;
@@ -262,19 +249,10 @@ void group_host::publish(const std::string& key, const group_state* state) {
   }
 }
 
-void group_host::take_news(const versioned_list& records, frontend::news_kind kind) {
-  if (kind == frontend::news_kind::interrupted) {
-    interrupted_at_ = home_.now();
-    is_recovering_ = true;
-    return;
-  }
-  std::map<std::string, std::string_view> values;
-  if (kind == frontend::news_kind::everything)
-    for (const auto& [key, each] : known_)
-      values[key] = {};
-  for (const auto& [key, record] : records)
-    values[key] = record.value;
-  for (const auto& [key, value] : values) {
+void group_host::take_news(const metadata_news& news) {
+  is_confirmed_ = news.status.is_confirmed;
+  for (const auto& [key, record] : news.records) {
+    const auto& value = record.value;
     const auto own = owned_.find(key);
     if (own == owned_.end() || own->second->fence == 0) {
       const auto state = decode_group(value);
@@ -286,7 +264,7 @@ void group_host::take_news(const versioned_list& records, frontend::news_kind ki
       save(own->second);
     }
   }
-  is_loaded_ = true;
+  is_loaded_ = news.is_listed;
 }
 
 group_host::group_ptr group_host::claim(const std::string& id) {
@@ -328,8 +306,7 @@ void group_host::save(const group_ptr& group) {
 
 frontend::pending<result<versioned_record>> group_host::put(const std::string& key,
                                                             versioned_record over) {
-  return relay_.run(
-      {frontend::record_errand::kind::put, key, std::move(over), group_record_timeout});
+  return metadata_.ask({metadata_request::kind::put, key, std::move(over), group_record_timeout});
 }
 
 void group_host::take_record(const group_ptr& group, versioned_record found) {
@@ -368,7 +345,7 @@ frontend::task<> group_host::store(group_ptr group) {
     state.fence = std::max(group->fence_min + 1,
                            static_cast<std::uint64_t>(tls::time_now().time_since_epoch().count()));
     const auto value = encode_group(state);
-    const auto asked = reads ? relay_.run({.key = group->key, .patience = group_record_timeout})
+    const auto asked = reads ? metadata_.ask({.key = group->key, .timeout = group_record_timeout})
                              : put(group->key, {group->stored.version, value});
     auto answer = co_await asked;
     if (!answer) {
@@ -408,30 +385,6 @@ frontend::task<error> group_host::await_stored(group_ptr group) {
     co_await group->changed.next();
   }
   co_return group->ended;
-}
-
-/// A restored directory, like a single node's, has the records in its store.
-frontend::task<> group_host::import_restored() {
-  const std::string stored_prefix = "coordinator/";
-  const auto lines = node_.data->records(stored_prefix + std::string{group_prefix});
-  if (!lines || lines->empty())
-    co_return;
-  frontend::record_errand removal{.what = frontend::record_errand::kind::store,
-                                  .patience = group_record_timeout};
-  for (const auto& [key, line] : *lines) {
-    const versioned_record record{0, group_for_backup(line.substr(line.find('\n') + 1))};
-    for (;;) {
-      const auto written = co_await put(key.substr(stored_prefix.size()), record);
-      if (written)
-        break;
-      co_await home_.sleep(retry_interval);
-    }
-    removal.lines.emplace_back(key, std::string{});
-  }
-  const auto removed = co_await relay_.run(removal);
-  if (!removed)
-    home_.node().log("Kafka's restored groups are imported again at the next start: " +
-                     removed.error().detail);
 }
 
 } // namespace waybill::kafka

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "actors/rules/kafka/group_messages.hpp"
-#include "net/frontend/record_relay.hpp"
+#include "net/frontend/loop_metadata.hpp"
 #include "net/kafka/group_calls.hpp"
 
 namespace waybill::kafka {
@@ -90,7 +90,7 @@ private:
   [[nodiscard]] static std::optional<broker_info>
   choose(const std::vector<broker_info>& live, const std::string& key, std::string_view owner);
   [[nodiscard]] bool is_here(const std::optional<broker_info>& node) const;
-  void take_news(const versioned_list& records, frontend::news_kind kind);
+  void take_news(const metadata_news& news);
   /// @param state null: the group is gone
   void publish(const std::string& key, const group_state* state);
   group_ptr claim(const std::string& id);
@@ -102,7 +102,6 @@ private:
   frontend::task<error> await_stored(group_ptr group);
   [[nodiscard]] frontend::pending<result<versioned_record>> put(const std::string& key,
                                                                 versioned_record over);
-  frontend::task<> import_restored();
 
   // ---- Presence in topics, and removal: group_topics.cpp
   frontend::task<error> attach(group_ptr group, group_call& call);
@@ -118,15 +117,14 @@ private:
   frontend::loop& home_;
   node_context& node_;
   const broker_list& brokers_;
-  frontend::record_relay relay_;
+  frontend::loop_metadata metadata_;
   mutable std::mutex guard_;                 ///< for `known_`, which only the first loop changes
   std::map<std::string, group_state> known_; ///< all groups, by key, without members
   std::map<std::string, group_ptr> owned_;   ///< by key
   std::size_t owned_bytes_ = 0, jobs_ = 0;
-  std::atomic<bool> is_loaded_{false}, is_recovering_{true};
-  milliseconds interrupted_at_, next_scan_{};
+  std::atomic<bool> is_loaded_{false}, is_confirmed_{false};
+  milliseconds next_scan_{};
   std::shared_ptr<void> timer_;
-  frontend::task<> import_;
 };
 
 } // namespace waybill::kafka

@@ -326,6 +326,11 @@ struct finalize_request {
   WAYBILL_ANSWERED_BY(none);
   bool dry_run = false;
 };
+struct set_membership_request {
+  WAYBILL_ANSWERED_BY(none);
+  std::string node;
+  std::string state; ///< as `node_info::membership`
+};
 struct move_partition_request {
   WAYBILL_ANSWERED_BY(none);
   std::string topic;

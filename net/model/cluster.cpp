@@ -42,6 +42,8 @@ WAYBILL_TABLE(node_info, "", "",
                   WAYBILL_FIELD(format, "format", "format",
                                 "The format version of its data directory; 0 if unknown"),
                   WAYBILL_WIRE(cluster_version_max, "clusterVersionMax"),
+                  WAYBILL_FIELD(membership, "membership", "membership",
+                                "`active`, `draining` or `removed`; empty if unknown"),
               });
 
 WAYBILL_TABLE(forced_info, "", "",
@@ -156,6 +158,8 @@ WAYBILL_METHOD(find_nodes_request, "findNodes");
 WAYBILL_METHOD(describe_amqp_request, "describeAmqp");
 WAYBILL_CALL(node_stats_request, "nodeStats", {WAYBILL_WIRE(reset_memory_peak, "resetMemoryPeak")});
 WAYBILL_CALL(finalize_request, "finalizeCluster", {WAYBILL_WIRE(dry_run, "dryRun")});
+WAYBILL_CALL(set_membership_request, "setMembership",
+             {WAYBILL_WIRE(node, "node"), WAYBILL_WIRE(state, "state")});
 WAYBILL_CALL(move_partition_request, "movePartition",
              {
                  WAYBILL_WIRE(topic, "topic"),

@@ -32,6 +32,10 @@ struct node_info {
   std::uint32_t format = 0;          ///< of its data directory; 0: not known
   /// The highest that its release can run; 0: not known, or a node before 0.3.0 was asked.
   std::uint32_t cluster_version_max = 0;
+  /// `active`; `draining`: it gets no new replicas; `removed`: it is listed only while it runs.
+  /// Empty: not known, or a node before 0.3.0 was asked.
+  std::string membership{};
+  [[nodiscard]] bool is_leaving() const { return !membership.empty() && membership != "active"; }
 };
 /// A forced leader, and what is known to be lost.
 struct forced_info {

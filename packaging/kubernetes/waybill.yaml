@@ -37,7 +37,7 @@ kind: StatefulSet
 metadata: {name: waybill}
 spec:
   serviceName: nodes
-  # Run `waybill node drain` before lowering this.
+  # Run `waybill node remove` before lowering this.
   replicas: 3
   # Ordered starts can deadlock after a full stop, and this field cannot be changed later.
   podManagementPolicy: Parallel

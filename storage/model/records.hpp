@@ -203,6 +203,9 @@ struct retention_settings {
   milliseconds age{};      ///< messages go after this long, read or not
   std::uint64_t bytes = 0; ///< messages go once their partition has this many newer bytes
   std::optional<milliseconds> trash{}; ///< discarded messages stay so long; none: `trash.keep`
+  // Only a leader's settings have these two.
+  std::uint64_t revision = 0; ///< of the topic's record; 0: it has none
+  bool is_in_doubt = false;   ///< they may be outdated, so no message goes because of them
   [[nodiscard]] bool is_off() const { return keep.count() == 0 && age.count() == 0 && bytes == 0; }
   friend bool operator==(const retention_settings&, const retention_settings&) = default;
 };

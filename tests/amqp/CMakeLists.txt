@@ -2,7 +2,7 @@
 # The gateway on a node whose disk fails is in tests/node.
 waybill_test(amqp_rules_test
   SOURCES rules/codec_test.cpp rules/deaths_test.cpp rules/publishing_test.cpp rules/routing_test.cpp
-          fuzz/frame_seeds.cpp fuzz/frame_trial.cpp rules/topology_sync_test.cpp rules/headers_test.cpp
+          fuzz/frame_seeds.cpp fuzz/frame_trial.cpp rules/headers_test.cpp
           rules/memory_queue_test.cpp rules/ack_pacer_test.cpp
           rules/policies_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)

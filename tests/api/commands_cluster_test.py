@@ -74,6 +74,7 @@ def main() -> None:
 
         api.refused(422, "limit_reached", "POST", "/v1/nodes/3/drain")
         same("drain", job_lines(api, "/v1/nodes/3/drain", {"fewer_replicas": True}), [{"node": "3", "partitions": 1}])
+        api.call("POST", "/v1/nodes/3/activate")
         same("the plan", job_lines(api, "/v1/rebalance", query={"dry_run": True}),
              three.waybill.objects("rebalance", "--dry-run"))
         same("rebalance", job_lines(api, "/v1/rebalance"), [{"partitions": 1}])

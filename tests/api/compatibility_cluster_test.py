@@ -13,6 +13,7 @@ def placement(r: Recorder) -> None:
         topic create forced --partitions 2 --replicas 2 --min-in-sync 1
         topic create single --replicas 1
         node drain 3
+        node activate 3
         rebalance --dry-run
         rebalance
         node drain unknown
@@ -30,6 +31,7 @@ def placement(r: Recorder) -> None:
         cluster list --dir cluster""")
     r.ask_all("""
         POST /v1/nodes/1/drain
+        POST /v1/nodes/1/activate
         POST /v1/rebalance {"dry_run": true}
         POST /v1/rebalance
         POST /v1/partitions/forced/1/move {"to": ["2", "3"]}
@@ -57,6 +59,14 @@ def failures(r: Recorder, three: Three) -> None:
         r.run(f"cluster {verb} 3 --dir cluster")
 
 
+def removal(r: Recorder, three: Three) -> None:
+    three.do("start", "2")
+    until("all replicas are in sync", lambda: all(len(r.api.get(each)["in_sync"]) == 2 for each in FORCED))
+    r.run("node remove unknown")
+    r.run("node remove 3")
+    r.ask("POST /v1/nodes/2/remove", {"fewer_replicas": True})
+
+
 def main() -> None:
     options = parse_options(__doc__)
     with a_cluster(options.bin.resolve()) as three:
@@ -65,6 +75,7 @@ def main() -> None:
         r.add("waybill cluster up", 0, [three.started])
         placement(r)
         failures(r, three)
+        removal(r, three)
     check_pins("cluster", r.entries, options)
 
 

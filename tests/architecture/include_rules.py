@@ -51,6 +51,7 @@ PARTS = {
     "actors/rules/alarms/": rooms("delivery/"),
     "actors/rules/delivery/": RULES,
     "actors/rules/links/": RULES,
+    "actors/rules/metadata/": RULES,
     "actors/rules/": RULES,
     "actors/access/": JOBS | STORE | TLS | {"actors/", "config/limits.hpp", "tls/sha256.hpp"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},

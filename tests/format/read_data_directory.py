@@ -185,7 +185,7 @@ def read_state(path):
                 group, offset = name.rest()[:-9].decode(), struct.unpack(">Q", key[-8:])[0]
                 Capnp(r.data)
                 state[kind].setdefault((partition, copy), []).append((group, offset))
-            elif key.startswith((b"rknown-amqp/", b"rkafka/")):  # without a version
+            elif key.startswith((b"rknown-amqp/", b"rmetadata/", b"rkafka/")):  # without a version
                 state[kind][key[1:].decode()] = (0, f"{len(r.data)} bytes")
             elif kind == "r":
                 version, _, text = r.data.partition(b"\n")

@@ -105,7 +105,8 @@ def main() -> None:
         for each in ZOOKEEPER, *"321":
             cluster.act("start", each)
         await_brokers(cluster, cluster_id)
-        must("no empty topic takes the name of the lost one", metadata(first, "orders").topics == [(5, "orders", False, [])])
+        ((_, _, _, found),) = metadata(first, "orders").topics
+        must("no empty topic takes the name of the lost one", all((each[0], each[2]) == (5, -1) for each in found), found)
         until("it is adopted", lambda: cluster.try_call("cluster", "adopt", "--yes")[0] == 0)
         leader = cluster.leader("orders")
         produce_everywhere(cluster, producers)

@@ -33,6 +33,8 @@ waybill_long_run(power_cuts HOURS 1 PROGRAMS node_service_tests ENVIRONMENT WAYB
   COMMAND node_service_tests --rng-seed ${seed} --filenames-as-tags "[#power_cut_test]")
 waybill_long_run(simulation HOURS 12 PROGRAMS waybill-simulate
   COMMAND waybill-simulate --seed ${seed} --histories 1000000)
+waybill_long_run(simulation_metadata HOURS 12 PROGRAMS waybill-simulate-metadata
+  COMMAND waybill-simulate-metadata --seed ${seed} --histories 1000000)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
 waybill_long_run(kafka_chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}

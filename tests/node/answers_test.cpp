@@ -54,17 +54,19 @@ TEST_CASE("a node answers while it serves") {
 TEST_CASE("a storage writer that does not come back from the disk is named, until it does") {
   fault_env env;
   std::atomic<bool> slow = false;
-  obstacle slow_disk;
   hosted_node node{{.env = &env, .disk_free = [&] {
-                      if (slow.exchange(false))
-                        slow_disk.meet();
+                      slow.wait(true);
                       return std::uint64_t{1} << 40;
                     }}};
   node.start();
-  slow = true; // the writer looks at its disk once a second
-  slow_disk.await_somebody();
-  const auto answered = node.running().answers(brief);
-  slow_disk.remove();
+  slow = true; // the writer looks at its disk once a second, and other actors may do so first
+  result<void> answered;
+  static_cast<void>(comes_true(patience, [&] {
+    answered = node.running().answers(brief);
+    return !answered && answered.error().detail.starts_with("the storage writer");
+  }));
+  slow = false;
+  slow.notify_all();
   REQUIRE_FALSE(answered);
   CHECK(answered.error().code == ec::timed_out);
   CHECK(answered.error().detail == "the storage writer has not answered for 100ms");
@@ -78,6 +80,7 @@ TEST_CASE("whoever has a role must answer, and one that is started again counts 
   auto& registry = node.system().registry();
   for (const auto& [role, words] :
        {std::pair{role::coordinator, "the coordinator"},
+        std::pair{role::metadata, "the metadata replica"},
         std::pair{role::partition_supervisor, "the partition supervisor"},
         std::pair{role::session_supervisor, "the session supervisor"},
         std::pair{role::alarm_desk, "the alarm manager"}}) {

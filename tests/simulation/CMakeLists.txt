@@ -23,5 +23,18 @@ waybill_test(simulated_backup_test SOURCES backup_test.cpp LIBRARIES waybill_sim
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 500
                      PROGRAMS waybill-simulate)
 
+# The metadata has a world of its own: its histories need no partitions.
+add_library(waybill_metadata_simulation STATIC metadata_clients.cpp metadata_history.cpp metadata_world.cpp)
+target_link_libraries(waybill_metadata_simulation PUBLIC waybill_records waybill_amqp_rules waybill_kafka_rules
+                      nlohmann_json::nlohmann_json)
+target_compile_options(waybill_metadata_simulation PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
+add_executable(waybill-simulate-metadata metadata_main.cpp)
+target_link_libraries(waybill-simulate-metadata PRIVATE waybill_metadata_simulation CLI11::CLI11)
+target_compile_options(waybill-simulate-metadata PRIVATE ${WAYBILL_UNOPTIMISED})
+waybill_test(metadata_test SOURCES metadata_history_test.cpp metadata_stories_test.cpp
+             LIBRARIES waybill_metadata_simulation)
+waybill_program_test(simulate_metadata_command COMMAND waybill-simulate-metadata --seed 1000 --histories 100
+                     PROGRAMS waybill-simulate-metadata)
+
 waybill_test(relay_test OPTIMISED SOURCES relay_test.cpp relay_process.cpp relay_world.cpp
              LIBRARIES waybill_rules waybill_relay_rules)

@@ -19,7 +19,7 @@ class LocalCluster(CommandLine):
     """`binaries`: the build's apps folder. In `work` go its log and its directory. It is the command line for itself,
     once `await_answer` has returned."""
 
-    def __init__(self, binaries: pathlib.Path, work: pathlib.Path, nodes: int = 3) -> None:
+    def __init__(self, binaries: pathlib.Path, work: pathlib.Path, nodes: int = 3, settings: Iterable[str] = ()) -> None:
         self.program = binaries / "waybill" / "waybill"
         self.environment = dict(os.environ)
         self.directory = work / "cluster"
@@ -27,7 +27,8 @@ class LocalCluster(CommandLine):
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(
                 [self.program, "cluster", "up", "--dir", self.directory, "--nodes", str(nodes), "--waybilld",
-                 binaries / "waybilld" / "waybilld"], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+                 binaries / "waybilld" / "waybilld", *(word for each in settings for word in ("--set", each))],
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def await_answer(self) -> None:
         deadline = time.monotonic() + START_PATIENCE

@@ -76,16 +76,17 @@ def copies_are_taken_in_again(cluster):
                          and found)
     must("an audit does not say that the books balance", status == 1 and "books balance" not in said
          and "orders" in said, (status, said))
-    must("the alarm says the topic's name", 'topic "orders"' in programs.in_one_line(cli.try_call("alarms")[1]))
-    cli.call("topic", "create", "later", "--partitions", "1")
+    said = programs.in_one_line(cli.try_call("alarms")[1])
+    must("the alarm says the topic's name, and what to do", "orders/0" in said and "waybill cluster adopt" in said, said)
+    must("no empty topic takes a name", cli.try_call("topic", "create", "later", "--partitions", "2")[0] == 1)
+    must("no node is removed meanwhile", cli.try_call("node", "remove", "3", "--fewer-replicas")[0] == 1)
     plan = cli.objects("cluster", "adopt", "--dry-run")[0]
     must("a dry run tells both", {each["topic"]: bool(each["hindrance"]) for each in plan["topics"]}
-         == {"orders": False, "later": True}, plan)
-    must("and changes nothing", "orders" not in cli.call("topic", "list"))
+         == {"orders": False, "later": False}, plan)
+    must("and changes nothing", part_of(cli, "orders")["state"] == "offline")
     must("nobody is asked without a terminal", cli.try_call("cluster", "adopt", "orders")[0] == 2)
-    told = cli.objects("cluster", "adopt", "--yes", "--as", "later=later-old")[0]
+    told = cli.objects("cluster", "adopt", "--yes")[0]
     must("nothing is in the way", not any(each["hindrance"] for each in told["topics"]), told)
-    must("both topics are there", {"later", "later-old"} <= set(cli.call("topic", "list").split()))
     until("the others follow", lambda: is_whole(cli, "orders"))
     status, books = cli.audit()
     group = books["orders", 0]["groups"][0]
@@ -108,6 +109,7 @@ def a_single_node_joins(binaries, work):
     try:
         node.start()
         cli.call("topic", "create", "orders", "--partitions", "1")
+        cli.call("topic", "create", "later", "--partitions", "1")
         cli.call("publish", "orders", lines=lines_of("single", MESSAGES))
         node.stop()
     finally:
@@ -115,7 +117,14 @@ def a_single_node_joins(binaries, work):
     cluster = Cluster(binaries, directory)
     try:
         cluster.up("--nodes", "3")
-        cluster.cli.call("cluster", "adopt", "--yes", "--replicas", "3")
+        until("an alarm says the topic's name",
+              lambda: 'topic "orders"' in programs.in_one_line(cluster.cli.try_call("alarms")[1]))
+        cluster.cli.call("topic", "create", "later", "--partitions", "1")
+        plan = cluster.cli.objects("cluster", "adopt", "--dry-run")[0]
+        must("a dry run says which name is taken", {each["topic"]: bool(each["hindrance"]) for each in plan["topics"]}
+             == {"orders": False, "later": True}, plan)
+        cluster.cli.call("cluster", "adopt", "--yes", "--replicas", "3", "--as", "later=later-old")
+        must("both topics are there", {"later", "later-old"} <= set(cluster.cli.call("topic", "list").split()))
         until("it has three replicas", lambda: is_whole(cluster.cli, "orders"))
         status, books = cluster.cli.audit()
         must("all of it is there", status == 0 and books["orders", 0]["confirmed"] == MESSAGES, (status, books))

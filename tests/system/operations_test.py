@@ -102,6 +102,9 @@ def a_node_is_emptied(cluster, work):
         return not copies
     until("its copies are deleted", has_no_copies)
     cli.call("rebalance")
+    must("a draining node gets nothing", not any("3" in p["replicas"] for p in partitions(cli, "orders").values()))
+    cli.call("node", "activate", "3")
+    cli.call("rebalance")
     listed = {each["node"]: each for each in cli.objects("node", "list")}
     must("load is even", all((each["leaders"], each["replicas"]) == (2, 4) for each in listed.values()), listed)
     must("a second time nothing moves", cli.objects("rebalance")[0]["partitions"] == 0)

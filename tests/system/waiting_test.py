@@ -129,6 +129,7 @@ def what_was_asked_for(cluster):
     until("an alarm tells it", lambda: any(each["alarm"] == "under-replicated" and each["subject"] == "orders#0"
                                            and "2 of 3 replicas" in each["detail"]
                                            for each in status(cli)[1]["alarms"]))
+    cli.call("node", "activate", "3")
     cli.call("rebalance")
     must("the third is back", sorted(partition(cli, "orders")["in_sync"]) == sorted(NODES))
     all_is_well(cli)

@@ -31,6 +31,8 @@ private:
   void refused(const std::string& group, std::uint64_t messages) override {
     tally_->refused(group, messages);
   }
+  /// An idle leader has no turn otherwise.
+  void set_changed(const set_health&) override { leader_.wake_at(leader_.time().steady()); }
   void turned() override;
 
   void count_settled(const delivery_record& record);

@@ -1,6 +1,7 @@
 // The steps of an adoption; `plan_adoption` decides which copy leads.
 #include "actors/partition/supervising/adoption_desk.hpp"
 
+#include "actors/metadata/rows.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 #include "actors/rules/replication/lost_record.hpp"
 
@@ -57,8 +58,9 @@ struct adoption_desk::adopting {
   adoption told;
   adoption_question question;
   std::map<topic_id, known_topic> known;
-  std::map<topic_id, std::string> deleted;          ///< their names
-  std::set<std::string> heard;                      ///< nodes that have said what they have
+  std::map<topic_id, std::string> deleted; ///< their names
+  std::set<topic_id> merged;               ///< nobody can tell which of their settings are newer
+  std::set<std::string> heard;             ///< nodes that have said what they have
   std::map<partition_id, versioned_record> records; ///< that the coordinator has
   std::size_t left = 0;
   std::optional<failure> failed{};
@@ -75,13 +77,31 @@ struct adoption_desk::adopting {
         auto& best = known[each->record.id];
         each->replicas = std::max(best.replicas, each->replicas);
         each->nodes.merge(best.nodes);
-        if (best.record.renames > each->record.renames) {
-          each->name = best.name;
-          each->record = best.record;
-        }
+        if (best.record.id == each->record.id)
+          keep_newest(best, *each);
         best = *std::move(each);
       }
     }
+  }
+  void keep_newest(const known_topic& best, known_topic& other) {
+    const auto& [one, two] = std::tie(best.record, other.record);
+    const auto later = metadata::later_or_safer(one, two);
+    if (one.renames > two.renames)
+      other.name = best.name;
+    if (one.revision == two.revision && one.retention != two.retention)
+      merged.insert(one.id);
+    other.record = later;
+  }
+  /// A standby that stopped early has a topic that was deleted, and created again, since.
+  void name_earlier_topics() {
+    std::map<std::string, wall_time> latest;
+    for (const auto& [id, each] : known)
+      if (!deleted.contains(id) && !each.name.empty())
+        latest[each.name] = std::max(latest[each.name], each.record.created);
+    for (const auto& [id, each] : known)
+      if (!question.names_in_use.contains(each.name) && latest.contains(each.name) &&
+          each.record.created < latest[each.name])
+        wish.names.try_emplace(std::to_string(id.value), name_when_deleted(each));
   }
   /// Adds nodes that an emptied coordinator does not know, and that have not answered.
   void tell_silent() {
@@ -109,7 +129,7 @@ void adoption_desk::adopt(const adopt_wish& wish, answer_to<adoption_ptr> answer
   run->knows(scope.node->node, strays());
   run->left = 1;
   for (const auto& each : all_.peers.list()) {
-    if (each.name == scope.node->node || each.reachable)
+    if ((each.name == scope.node->node || each.reachable) && each.state == membership::active)
       run->question.live.push_back(each.name);
     if (each.name == scope.node->node)
       continue;
@@ -132,6 +152,9 @@ void adoption_desk::read_records(const adopting_ptr& run) {
   if (--run->left > 0)
     return;
   run->tell_silent();
+  std::erase_if(run->told.silent, [this](const std::string& node) {
+    return all_.peers.state_of(node) == membership::removed;
+  });
   std::map<topic_id, std::map<std::string, partition_id>> theirs; // by topic and key
   for (const auto& [node, copies] : run->question.copies)
     for (const auto& each : copies)
@@ -202,6 +225,7 @@ void adoption_desk::plan(const adopting_ptr& run) {
       topic.name = name_of;
       topic.was_deleted = true;
     }
+  run->name_earlier_topics();
   run->told.topics = plan_adoption(q, run->wish);
   run->told.plan = number_of(run->told.topics, run->told.silent);
   run->told.is_other = run->wish.shown != 0 && run->wish.shown != run->told.plan;
@@ -287,6 +311,11 @@ void adoption_desk::write_topic(const adopting_ptr& run, std::size_t which) {
   }
   // A deleted topic gets a record so that all nodes delete it. Another topic may have its name.
   const auto name = topic.was_deleted ? "deleted-" + std::to_string(topic.id.value) : topic.name;
+  if (run->merged.contains(topic.id))
+    tell_event(*all_.scope.self,
+               {"settings-merged", name, alarm_level::warning,
+                "the nodes had different retention settings for the topic, and none is known to be "
+                "newer: it has those that delete least"});
   const auto asked = to_text(record_to_adopt(*run, topic));
   all_.scope.put(topic_key(name), 0, asked,
                  [run, which, asked](const result<versioned_record>& after) {

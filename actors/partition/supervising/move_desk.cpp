@@ -34,6 +34,18 @@ std::optional<failure> move_desk::check(const move_wish& wish, const topic_recor
       return failure{ec::not_found, "the cluster has no live node \"" + each +
                                         "\" that could hold a replica of " + subject +
                                         "; `waybill node list` shows its nodes"};
+  for (const auto& each : wish.nodes)
+    if (const auto state = all_.peers.state_of(each);
+        !has_node(before.replicas, each) && state != membership::active)
+      return failure{ec::not_allowed, std::string{"node "}
+                                          .append(each)
+                                          .append(" is ")
+                                          .append(to_string(state))
+                                          .append(", so it gets no replica of ")
+                                          .append(subject)
+                                          .append("; `waybill node activate ")
+                                          .append(each)
+                                          .append("` changes that")};
   if (wish.nodes.size() < topic.min_in_sync)
     return failure{
         ec::bad_argument,
@@ -117,11 +129,8 @@ void move_desk::place_replicas(const std::string& topic, const answer_to<void>& 
         numbers.push_back(static_cast<std::uint32_t>(std::stoul(key.substr(key.rfind('/') + 1))));
         placed.push_back(each->replicas);
       }
-    std::vector<roomy_node> roomy;
-    for (const auto& [node, each] : all_.peers.listed())
-      roomy.push_back({.name = node, .rack = each.rack});
     const std::vector<std::size_t> of_each(placed.size(), wanted);
-    const auto next = spread_to(of_each, std::move(roomy), std::move(placed));
+    const auto next = spread_to(of_each, all_.peers.placeable(), std::move(placed));
     const auto one_moved = after_all(next.size() + 1, answer);
     for (std::size_t i = 0; i < next.size(); ++i)
       move({topic, numbers[i], next[i]}, one_moved);

@@ -53,6 +53,8 @@ public:
   void lacks_leader(const failure& why);
   /// In a cluster, people are told if no leader begins soon.
   void await_leader();
+  /// The coordinator has the topic's record, but none of this partition.
+  void lack_record();
   /// Counts the copy on the node's board, as following or as offline.
   void count();
 

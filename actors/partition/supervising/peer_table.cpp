@@ -1,7 +1,7 @@
 // News of other nodes, and what is asked about them.
 #include "actors/partition/supervising/peer_table.hpp"
 
-#include "actors/rules/replication/spread.hpp"
+#include "actors/rules/metadata/row.hpp"
 
 #include <algorithm>
 #include <ranges>
@@ -15,12 +15,10 @@ peer_table::peer_table(const supervisor_scope& scope)
 void peer_table::hear(const peer_news& news) {
   news_.insert_or_assign(news.node, news);
   view_.hear({news.node, news.process, news.now}, scope_.now().steady);
-  scope_.node->figures->tell_peer(news.node, news.now == peer_state::up);
+  update_board();
 }
 
-std::vector<std::string> peer_table::take(const versioned_list& records, bool is_all) {
-  if (is_all)
-    listed_.clear();
+std::vector<std::string> peer_table::take(const versioned_list& records) {
   std::vector<std::string> gone;
   for (const auto& [key, stored] : records) {
     const auto node = key.substr(node_prefix.size());
@@ -30,13 +28,52 @@ std::vector<std::string> peer_table::take(const versioned_list& records, bool is
     else if (listed_.erase(node) > 0)
       gone.push_back(node);
   }
-  auto racks = *scope_.node->racks.load();
-  for (const auto& [node, record] : listed_)
-    racks.insert_or_assign(node, record.rack);
-  scope_.node->racks = std::make_shared<const racks_by_node>(std::move(racks));
+  update_board();
   const auto names = std::views::keys(listed_);
   view_.list({names.begin(), names.end()});
   return gone;
+}
+
+void peer_table::take_states(const versioned_list& records) {
+  for (const auto& [key, stored] : records) {
+    const auto node = key.substr(metadata::member_prefix.size());
+    if (const auto r = parse_membership_record(stored.value); r && r->state != membership::active)
+      states_[node] = r->state;
+    else
+      states_.erase(node);
+  }
+  update_board();
+}
+
+void peer_table::update_board() {
+  auto racks = *scope_.node->racks.load();
+  for (const auto& [node, record] : listed_)
+    racks.insert_or_assign(node, record.rack);
+  std::erase_if(racks,
+                [this](const auto& each) { return state_of(each.first) == membership::removed; });
+  scope_.node->racks = std::make_shared<const racks_by_node>(std::move(racks));
+  for (const auto& [node, each] : news_)
+    if (state_of(node) == membership::removed)
+      scope_.node->figures->forget_peer(node);
+    else
+      scope_.node->figures->tell_peer(node, each.now == peer_state::up);
+}
+
+membership peer_table::state_of(const std::string& node) const {
+  const auto found = states_.find(node);
+  return found == states_.end() ? membership::active : found->second;
+}
+
+bool peer_table::is_forgotten(const std::string& node) const {
+  return state_of(node) == membership::removed && node != scope_.node->node && !view_.is_up(node);
+}
+
+std::vector<roomy_node> peer_table::placeable() const {
+  std::vector<roomy_node> all;
+  for (const auto& [node, each] : listed_)
+    if (state_of(node) == membership::active)
+      all.push_back({.name = node, .rack = each.rack});
+  return all;
 }
 
 peer_actor peer_table::reach(const std::string& node) const {
@@ -74,10 +111,13 @@ node_list peer_table::list() const {
     all[node].reachable = each.now == peer_state::up;
     all[node].partitions = each.partitions;
   }
+  for (const auto& [node, state] : states_)
+    all[node].state = state;
   node_list nodes;
   for (auto& [node, each] : all) {
     each.name = node;
-    nodes.push_back(std::move(each));
+    if (!is_forgotten(node))
+      nodes.push_back(std::move(each));
   }
   return nodes;
 }

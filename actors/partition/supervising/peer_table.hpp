@@ -4,6 +4,7 @@
 
 #include "actors/partition/supervising/supervisor_scope.hpp"
 #include "actors/rules/replication/cluster_view.hpp"
+#include "actors/rules/replication/spread.hpp"
 
 #include <map>
 #include <string>
@@ -16,8 +17,9 @@ public:
   explicit peer_table(const supervisor_scope& scope);
 
   void hear(const peer_news& news);
-  /// @param is_all these are all nodes that there are @returns the nodes whose record has gone
-  std::vector<std::string> take(const versioned_list& records, bool is_all);
+  /// @returns the nodes whose record has gone
+  std::vector<std::string> take(const versioned_list& records);
+  void take_states(const versioned_list& records);
   /// The node's leaders are told the last news of that node. @returns the news
   const peer_news& pass_on(const std::string& node) { return passed_on_[node] = news_.at(node); }
   void begin_session() { view_.begin_session(); }
@@ -31,6 +33,9 @@ public:
   }
   /// Nodes that have a session with the coordinator, this one included.
   [[nodiscard]] const std::map<std::string, node_record>& listed() const { return listed_; }
+  [[nodiscard]] membership state_of(const std::string& node) const;
+  /// The listed nodes that may get new replicas, without their load.
+  [[nodiscard]] std::vector<roomy_node> placeable() const;
   /// Empty: the node does not answer.
   [[nodiscard]] peer_actor reach(const std::string& node) const;
   [[nodiscard]] std::vector<peer_news> reached() const;
@@ -41,10 +46,15 @@ public:
   [[nodiscard]] node_list list() const;
 
 private:
+  /// Removed, and not running.
+  [[nodiscard]] bool is_forgotten(const std::string& node) const;
+  void update_board();
+
   const supervisor_scope& scope_;
   cluster_view view_;
   std::map<std::string, peer_news> news_, passed_on_;
   std::map<std::string, node_record> listed_;
+  std::map<std::string, membership> states_; ///< of the nodes that are not active
 };
 
 } // namespace waybill

@@ -1,6 +1,8 @@
 // A partition supervisor's requests to the coordinator, and the restarts of its leaders.
 #include "actors/partition/supervising/supervisor_scope.hpp"
 
+#include "actors/rules/metadata/marker.hpp"
+
 namespace waybill {
 
 namespace {
@@ -21,23 +23,30 @@ request_window& supervisor_scope::questions_to(const std::string& other) {
   return questions_.try_emplace(other, questions_max).first->second;
 }
 
-coordinator_actor supervisor_scope::coordinator() const {
-  return find_role<coordinator_actor>(self->system(), role::coordinator);
+coordinator_actor supervisor_scope::source_of(std::string_view key) const {
+  const bool is_direct = key.starts_with("partitions/") || key.starts_with(metadata::marker_prefix);
+  return find_role<coordinator_actor>(self->system(),
+                                      is_direct ? role::coordinator : role::metadata);
+}
+
+void supervisor_scope::follow(std::string_view prefix) const {
+  self->send(source_of(prefix), atom::follow_v, caf::actor_cast<record_follower_actor>(self),
+             std::string{prefix});
 }
 
 void supervisor_scope::get(const std::string& key, answer_to<versioned_record> then) const {
-  when_answered<versioned_record>(self->request(coordinator(), patience(), atom::get_v, key),
+  when_answered<versioned_record>(self->request(source_of(key), patience(), atom::get_v, key),
                                   std::move(then));
 }
 
 void supervisor_scope::put(const std::string& key, std::uint64_t version, const std::string& value,
                            answer_to<versioned_record> then) const {
   when_answered<versioned_record>(
-      self->request(coordinator(), patience(), atom::put_v, key, version, value), std::move(then));
+      self->request(source_of(key), patience(), atom::put_v, key, version, value), std::move(then));
 }
 
 void supervisor_scope::list(const std::string& prefix, answer_to<versioned_list> then) const {
-  when_answered<versioned_list>(self->request(coordinator(), patience(), atom::list_v, prefix),
+  when_answered<versioned_list>(self->request(source_of(prefix), patience(), atom::list_v, prefix),
                                 std::move(then));
 }
 

@@ -27,8 +27,8 @@ public:
   [[nodiscard]] bool is_stopping() const { return is_stopping_; }
   void stop() { is_stopping_ = true; }
 
-  // ---- The coordinator's records: see `coordinator_actor`
-  [[nodiscard]] coordinator_actor coordinator() const;
+  // ---- The coordinator's records: see `coordinator_actor`, and `metadata_actor`
+  void follow(std::string_view prefix) const;
   void get(const std::string& key, answer_to<versioned_record> then) const;
   void put(const std::string& key, std::uint64_t version, const std::string& value,
            answer_to<versioned_record> then) const;
@@ -50,6 +50,9 @@ public:
   void restart(partition_id id, const failure& why);
 
 private:
+  /// Elections wait for nothing but the coordinator.
+  [[nodiscard]] coordinator_actor source_of(std::string_view key) const;
+
   std::map<caf::actor_addr, partition_id> children_;
   restart_intensity intensity_;
   request_window elections_;

@@ -4,12 +4,12 @@
 
 #include "actors/partition/supervising/adoption_desk.hpp"
 #include "actors/partition/supervising/audit_round.hpp"
-#include "actors/partition/supervising/coordinator_watch.hpp"
 #include "actors/partition/supervising/leader_directory.hpp"
+#include "actors/partition/supervising/membership_handler.hpp"
 #include "actors/partition/supervising/move_desk.hpp"
 #include "actors/partition/supervising/peer_table.hpp"
+#include "actors/partition/supervising/stored_topics.hpp"
 #include "actors/partition/supervising/topic_desk.hpp"
-#include "actors/partition/supervising/topic_recall.hpp"
 #include "actors/partition/supervising/topic_renames.hpp"
 #include "actors/partition/supervising/topic_table.hpp"
 #include "actors/partition/supervising/topic_trash.hpp"
@@ -29,15 +29,15 @@ struct partition_supervisor_state {
   void look_for_leaders(const std::string& node);
 
   supervisor_scope scope;
-  coordinator_watch coordinator{*this};
   peer_table peers{scope};
   leader_directory leaders{*this};
   topic_table topics{*this};
-  topic_recall recall{*this};
+  stored_topics stored{*this};
   topic_desk desk{*this};
   topic_renames renames{*this};
   topic_trash trash{*this};
   move_desk moves{*this};
+  membership_handler members{*this};
   adoption_desk adoptions{*this};
   audit_round audits{*this};
 };

@@ -164,11 +164,13 @@ std::optional<failure> topic_desk::check_replicas(const topic_wish& wish) const 
                                          ", not " + std::to_string(wish.min_in_sync)};
   if (!all_.scope.is_clustered())
     return std::nullopt;
-  if (wish.replicas == 1 && !wish.allow_single_replica)
+  if (wish.replicas == 1 && !wish.allow_single_replica && !is_whole_cluster())
     return failure{ec::bad_argument, "one replica does not survive the loss of its node: ask for "
                                      "more, or pass --allow-single-replica"};
-  const auto live = all_.peers.listed().size();
-  const auto there = "the cluster has " + std::to_string(live) + " live nodes, too few for ";
+  const auto live = all_.peers.placeable().size();
+  const auto there = "the cluster has " + std::to_string(live) + " live nodes" +
+                     (live < all_.peers.listed().size() ? " that are active" : "") +
+                     ", too few for ";
   if (wish.replicas > live && wish.replicas > live + awaited_nodes().size())
     return failure{ec::limit_reached,
                    there + count + " replicas: start more, or ask for fewer (--replicas)"};
@@ -177,6 +179,10 @@ std::optional<failure> topic_desk::check_replicas(const topic_wish& wish) const 
                    there + "the " + std::to_string(wish.min_in_sync) +
                        " replicas that are required to confirm messages: start more"};
   return std::nullopt;
+}
+
+bool topic_desk::is_whole_cluster() const {
+  return all_.scope.node->cluster.is_single_node && all_.peers.list().size() == 1;
 }
 
 /// Nodes that are away now, and are to have replicas. While no node has any, these are all nodes
@@ -191,14 +197,16 @@ std::vector<std::string> topic_desk::awaited_nodes() const {
     for (const auto& [node, each] : all_.peers.news())
       nodes.insert(node);
   nodes.erase(all_.scope.node->node);
-  std::erase_if(nodes, [this](const auto& each) { return all_.peers.listed().contains(each); });
+  std::erase_if(nodes, [this](const auto& each) {
+    return all_.peers.listed().contains(each) || all_.peers.state_of(each) != membership::active;
+  });
   return {nodes.begin(), nodes.end()};
 }
 
 void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void> answer) {
   const bool is_clustered = all_.scope.is_clustered();
   if (wish.replicas == 0)
-    wish.replicas = is_clustered ? replicas_default : 1;
+    wish.replicas = is_clustered && !is_whole_cluster() ? replicas_default : 1;
   if (wish.min_in_sync == 0)
     wish.min_in_sync = std::min(wish.replicas, min_in_sync_default);
   if (const auto why = check_create(name, wish))
@@ -223,9 +231,9 @@ void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void
 
 /// The partitions' records come first: the topic exists once its own record does.
 void topic_desk::write_partitions(const std::string& name, const topic_record& record) {
-  std::vector<roomy_node> roomy;
-  for (const auto& [node, each] : all_.peers.listed())
-    roomy.push_back({node, each.rack, all_.leaders.count_of(node)});
+  auto roomy = all_.peers.placeable();
+  for (auto& each : roomy)
+    each.leaders = all_.leaders.count_of(each.name);
   const auto live = std::min<std::size_t>(record.replicas, roomy.size());
   auto places = spread_replicas(std::move(roomy), record.partitions, live);
   // Nodes that are away fill their replicas when they are back. Finding them is slow.
@@ -313,6 +321,14 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
     return failure{ec::bad_argument, *std::move(why)};
   if (auto why = check_trash_setting(change.retention, *all_.scope.node))
     return why;
+  // The change would make a limit the newest that another node may know to be lifted.
+  if (const auto& now = t.record.retention; all_.scope.is_clustered() &&
+                                            all_.topics.is_in_doubt() &&
+                                            ((now.age.count() > 0 && !change.retention.age) ||
+                                             (now.bytes > 0 && !change.retention.bytes)))
+    return failure{ec::overloaded,
+                   "this node cannot tell yet whether the topic's maximum retention "
+                   "is current: try again, or set that too"};
   if (const auto next = changed_kafka_options(t.record.kafka, change); next != t.record.kafka)
     if (auto why = check_kafka_options(next, *all_.scope.node))
       return why;

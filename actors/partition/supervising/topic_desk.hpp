@@ -50,6 +50,7 @@ private:
   [[nodiscard]] std::optional<failure> check_replicas(const topic_wish& wish) const;
   [[nodiscard]] std::optional<failure> check_change(const known_topic_state& t,
                                                     const topic_update& change) const;
+  [[nodiscard]] bool is_whole_cluster() const;
   [[nodiscard]] std::vector<std::string> awaited_nodes() const;
   void write_partitions(const std::string& name, const topic_record& record);
   void write_topic(const std::string& name, const topic_record& record);

@@ -47,7 +47,7 @@ failure topic_table::unknown(const std::string& name) const {
     return {ec::partition_offline,
             "the node is starting and does not know its topics yet; try again"};
   return {ec::unknown_topic, "there is no topic \"" + name + "\"" +
-                                 (all_.recall.has_strangers()
+                                 (all_.stored.has_strangers()
                                       ? ", but this node has replicas of topics that the cluster "
                                         "has no record of: `waybill cluster adopt` restores them"
                                       : "; `waybill topic create` creates one")};
@@ -99,13 +99,26 @@ topic_list topic_table::list() {
 
 // ---- The coordinator's records ------------------------------------------------------------------
 
-void topic_table::take(versioned_list records, bool is_all) {
-  if (is_all)
-    for (const auto& [name, t] : topics_)
-      if (!t.partitions.empty() &&
-          std::ranges::find(records, topic_key(name), &versioned_list::value_type::first) ==
-              records.end())
-        records.emplace_back(topic_key(name), versioned_record{});
+retention_settings topic_table::leaders_retention(const topic& t) const {
+  auto settings = t.record.retention;
+  settings.revision = t.record.revision;
+  settings.is_in_doubt = is_in_doubt_;
+  return settings;
+}
+
+void topic_table::tell_leaders(const topic& t) const {
+  for (const auto& each : t.partitions)
+    if (each.leader())
+      all_.scope.self->send(each.leader(), atom::retain_v, leaders_retention(t), t.record.replicas);
+}
+
+void topic_table::take_doubt(const versioned_list& records) {
+  is_in_doubt_ = !records.empty() && records.back().second.version != 0;
+  for (const auto& [name, t] : topics_)
+    tell_leaders(t);
+}
+
+void topic_table::take(versioned_list records) {
   // A topic that was renamed gets its new name before its former record is missed.
   std::ranges::stable_partition(records, [](const auto& each) { return each.second.version != 0; });
   for (const auto& [key, stored] : records) {
@@ -120,7 +133,7 @@ void topic_table::take(versioned_list records, bool is_all) {
   }
   look_at_gauges();
   if (!std::exchange(is_listed_, true))
-    all_.recall.tell_strangers();
+    all_.stored.tell_strangers();
   all_.desk.answer_openers();
 }
 
@@ -131,26 +144,27 @@ void topic_table::take(const std::string& name, const topic_record& record) {
     all_.renames.finish_later(name);
   if (is_renamed && is_superseded(record, known->record))
     return;
+  if (known && !record.deleted &&
+      std::pair{record.renames, record.revision} <
+          std::pair{known->record.renames, known->record.revision})
+    return; // the news has overtaken the answer to a write
   auto& t = topics_[name];
   t.name = name;
   if (is_renamed && t.partitions.empty())
     return rename(*known, name, record);
   if (!t.partitions.empty() && t.record.id != record.id) { // the former topic has not ended yet
     t.next = record;
-    t.is_gone = t.is_gone || !t.record.deleted; // nobody has told that it was deleted
-    return all_.recall.recall(t.record.id);
+    return gone(name);
   }
   const bool had_ended = t.record.deleted;
   set_record(t, record);
   t.view.reset();
   t.is_gone = false;
-  t.next.reset(); // it was a backup's
+  t.next.reset();
   if (t.partitions.empty())
     return begin(t);
-  all_.recall.remember(t, {});
-  for (const auto& each : t.partitions)
-    if (each.leader())
-      all_.scope.self->send(each.leader(), atom::retain_v, record.retention, record.replicas);
+  all_.stored.remember(t, {});
+  tell_leaders(t);
   if (record.deleted && !had_ended)
     end(t);
 }
@@ -176,7 +190,7 @@ void topic_table::rename(topic& t, const std::string& name, const topic_record& 
   t.is_gone = t.is_ours_to_forget = false;
   t.next.reset();
   look_at_gauges();
-  all_.recall.remember(t, {});
+  all_.stored.remember(t, {});
   all_.desk.renamed(former);
   if (record.deleted)
     end(t);
@@ -188,10 +202,10 @@ void topic_table::begin(topic& t) {
   for (std::uint32_t number = 0; number < t.record.partitions; ++number)
     t.partitions.emplace_back(all_, t, number);
   names_[t.record.id] = t.name;
-  all_.recall.is_known(t);
+  all_.stored.is_known(t);
   if (t.record.deleted) { // a node has stopped in the middle of the deletion
     t.is_ours_to_forget = true;
-    all_.recall.remember(t, {all_.scope.node->node});
+    all_.stored.remember(t, {all_.scope.node->node});
     return end_copies(t);
   }
   if (all_.scope.is_clustered())
@@ -201,8 +215,6 @@ void topic_table::begin(topic& t) {
 }
 
 void topic_table::read_partitions(topic& t) {
-  if (all_.recall.deletes_again(t))
-    return;
   for (auto& each : t.partitions)
     each.await_leader();
   t.is_being_read = true;
@@ -220,6 +232,8 @@ void topic_table::read_partitions(topic& t) {
     for (std::uint32_t number = 0; number < read->partitions.size(); ++number)
       if (const auto found = by_key.find(partition_key({id, number})); found != by_key.end())
         read->partitions[number].begin(found->second);
+      else
+        read->partitions[number].lack_record();
   });
 }
 
@@ -344,8 +358,6 @@ void topic_table::overwrite(const std::string& key, const std::string& value,
   });
 }
 
-/// A topic whose record vanishes without a deletion keeps its copies. In a cluster the record is
-/// written back; a single node's own record cannot come back.
 void topic_table::gone(const std::string& name) {
   const auto found = topics_.find(name);
   if (found == topics_.end() || found->second.partitions.empty())
@@ -354,18 +366,7 @@ void topic_table::gone(const std::string& name) {
   t.is_gone = true;
   if (t.has_ended)
     return forget(t);
-  if (t.record.deleted)
-    return; // its copies are being ended
-  if (all_.scope.is_clustered())
-    return all_.recall.recall(t.record.id);
-  raise_alarm(*all_.scope.self,
-              {"unknown-copy", std::to_string(t.record.id.value), alarm_level::critical,
-               "the record of topic \"" + name +
-                   "\" has disappeared from the coordinator, although the topic was not deleted; "
-                   "this node's data of it is kept, but not served",
-               true});
-  for (auto& each : t.partitions)
-    each.end_children({ec::unknown_topic, "the topic's record is gone"});
+  all_.stored.check_gone(t.record.id);
 }
 
 void topic_table::forget(topic& t) {
@@ -374,7 +375,7 @@ void topic_table::forget(topic& t) {
   const auto id = t.record.id;
   names_.erase(id);
   erase(name);
-  all_.recall.forget(id);
+  all_.stored.forget(id);
   all_.desk.forgotten(id, name);
   if (next)
     take(name, *next);

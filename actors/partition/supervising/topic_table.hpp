@@ -1,4 +1,5 @@
-// The topics that a node serves. Each begins, changes and ends by the coordinator's record of it.
+// The topics that a node serves. Each begins, changes and ends by its record in the metadata
+// replica.
 #pragma once
 
 #include "actors/partition/supervising/own_copy.hpp"
@@ -39,8 +40,9 @@ public:
   explicit topic_table(partition_supervisor_state& all);
 
   // ---- Events
-  /// @param is_all these are all topics that there are
-  void take(versioned_list records, bool is_all);
+  void take(versioned_list records);
+  /// While the settings are in doubt, leaders discard nothing because of them.
+  void take_doubt(const versioned_list& records);
   void take(const std::string& name, const topic_record& record);
   /// Holds a name for a topic whose record is being written.
   topic& reserve(const std::string& name, const topic_record& record);
@@ -67,6 +69,8 @@ public:
   [[nodiscard]] own_copy* copy_of(partition_id id);
   /// Whether the coordinator has told of the topics.
   [[nodiscard]] bool is_listed() const { return is_listed_; }
+  [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
+  [[nodiscard]] retention_settings leaders_retention(const topic& t) const;
   /// These two leave out the trash.
   [[nodiscard]] std::uint64_t topics_in_all() const { return topics_.size() - in_trash_.size(); }
   [[nodiscard]] std::uint64_t partitions_in_all() const { return partitions_in_all_; }
@@ -84,6 +88,7 @@ private:
   void begin(topic& t);
   void rename(topic& t, const std::string& name, const topic_record& record);
   void read_partitions(topic& t);
+  void tell_leaders(const topic& t) const;
   void set_record(topic& t, const topic_record& record);
   /// Takes the topic out of the sums.
   void uncount(const topic& t);
@@ -99,7 +104,7 @@ private:
   std::map<topic_id, std::string> names_; ///< of topics that have begun
   std::set<topic_id> in_trash_;
   std::uint64_t partitions_in_all_ = 0;
-  bool is_listed_ = false;
+  bool is_listed_ = false, is_in_doubt_ = true;
   limit_gauge topics_gauge_, partitions_gauge_;
 };
 

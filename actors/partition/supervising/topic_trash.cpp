@@ -116,7 +116,9 @@ void topic_trash::close_or_keep(const topic_ptr& topic, const topic_deletion& de
             [this, topic, counted, answer](const result<void>& moved) {
               if (!counted)
                 uncounted_.insert(topic->id);
-              if (moved)
+              // Another deletion may count on the partitions that this one has closed.
+              if (moved || moved.error().code == ec::unknown_topic ||
+                  moved.error().code == ec::overloaded)
                 answer(moved);
               else
                 reopen(*topic, [answer, moved](const result<void>&) { answer(moved); });
@@ -198,7 +200,7 @@ void topic_trash::handle(const deleted_topic_request& request, answer_to<topic_p
 
 void topic_trash::refuse_missing(const deleted_topic_request& request,
                                  const answer_to<topic_ptr>& answer) {
-  if (!all_.topics.is_listed() || all_.recall.has_strangers())
+  if (!all_.topics.is_listed() || all_.stored.has_strangers())
     return answer(all_.topics.unknown(request.topic));
   all_.scope.get(departures_key, [request, answer](const result<versioned_record>& notes) {
     answer(notes ? failure{ec::not_found, why_not_in_trash(notes->value, request.topic, request.id)}
@@ -278,6 +280,9 @@ void topic_trash::evict() {
   node.data->note_trash(topics.empty() && usage.empty() ? trash_state::empty : trash_state::in_use);
   if (!node.coordinator_up)
     topics.clear();
+  if (all_.topics.is_in_doubt()) // their time in the trash may be longer than their records say
+    for (auto& each : topics)
+      each.kept_until = wall_time::max();
   const auto asked_before = std::exchange(asked_, {});
   if (topics.empty() && usage.empty())
     return;

@@ -106,6 +106,15 @@ result<void> look_at_outcome(const user_table& table, const user* before, const 
   return {};
 }
 
+void note_revoked(const user& before, user& next) {
+  next.revoked = before.revoked;
+  for (const auto& each : before.tokens)
+    if (std::ranges::find(next.tokens, each.id, &user_token::id) == next.tokens.end())
+      next.revoked.push_back(each.id);
+  if (next.revoked.size() > user_items_max)
+    next.revoked.erase(next.revoked.begin(), next.revoked.end() - user_items_max);
+}
+
 } // namespace
 
 user inherited_anonymous() {
@@ -188,6 +197,8 @@ result<user> changed(const user_table& table, const user* before, const user_cha
     for (const auto& [which, value] : change.limits)
       next.limits[static_cast<std::size_t>(which)] = value;
   }
+  if (last)
+    note_revoked(*last, next);
   if (done)
     done = look_at_outcome(table, before, next);
   return done ? result<user>{std::move(next)} : done.error();

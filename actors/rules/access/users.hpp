@@ -53,6 +53,9 @@ struct user {
   std::string password{};                  ///< its hash; empty: there is none
   std::vector<user_token> tokens{};
   own_limits limits{};
+  /// The ids of the last `user_items_max` tokens that it has had. They stay revoked even if a node
+  /// that never heard of it writes a newer record.
+  std::vector<std::string> revoked{};
   friend bool operator==(const user&, const user&) = default;
 };
 /// The `anonymous` of a node that was open before there were users. Any changed record is newer.

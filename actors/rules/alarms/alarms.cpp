@@ -108,8 +108,8 @@ constexpr std::array kinds{
                "Check that `waybill restore --follow` is running, and read its errors. For a "
                "retired standby, run `waybill backup forget NAME`."},
     alarm_kind{"backup-diverged",
-               "In the last day, a backup or a standby had entries that the cluster has lost, and "
-               "started again.",
+               "In the last day, a backup or a standby had entries or topics that the cluster has "
+               "lost.",
                "A leader was forced, or the cluster was restored. Keep the backup's previous base: "
                "it may hold confirmed messages that the cluster lacks."},
     alarm_kind{"upgrade-unfinished",
@@ -283,7 +283,16 @@ constexpr std::array kinds{
         "ZooKeeper has lost AMQP exchanges, queues or bindings: messages to exchanges are "
         "refused until the nodes have restored them.",
         "Start the nodes that the alarm names (see `waybill node list`); a majority must answer. "
-        "Start a node that is permanently lost under its old id, with an empty data directory."},
+        "Remove one that is permanently lost with `waybill node remove`."},
+    alarm_kind{"metadata-unconfirmed",
+               "Most nodes have not confirmed that ZooKeeper has the newest settings. Retention "
+               "and the expiry of queues pause; after a start, AMQP's exchanges refuse messages.",
+               "Start the nodes that the alarm names, or run `waybill node remove` for those that "
+               "are gone. For a cluster of one node, set coordinator.single-node."},
+    alarm_kind{"settings-merged",
+               "After a loss of ZooKeeper's data or a takeover, a topic had two versions of its "
+               "retention and no revisions. It got the settings that delete least.",
+               "Check them with `waybill topic describe`.", event},
     alarm_kind{"producer-gave-up",
                "A producer has given up on messages after its last retry. The alarm clears after "
                "15 minutes.",

@@ -3,7 +3,6 @@
 
 #include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/sync_marker.hpp"
 #include "storage/model/entry.hpp"
 
 #include <algorithm>
@@ -143,6 +142,7 @@ any_record parse_policy(const line_reader& in) {
                       .definition = in.text("arguments")};
   if (in.text("rules") != "rabbitmq")
     found.rules = policy_rules::release_0_2;
+  found.revision = in.number("revision");
   const auto digits = in.text("priority");
   std::from_chars(digits.data(), digits.data() + digits.size(), found.priority);
   if (target == policy_target_names.end() || found.id == entity_id{})
@@ -293,36 +293,6 @@ std::string to_text(const binding_record& what) {
   if (what.id != entity_id{})
     to.number("id", what.id.value);
   return to.text("arguments", what.arguments).line();
-}
-
-std::string to_text(const sync_marker& what) {
-  std::string covers;
-  for (const auto& [node, number] : what.covers)
-    covers += std::to_string(number.value) + ":" + node + ",";
-  return line_writer{"marker"}
-      .number("number", what.number.value)
-      .number("started", what.started.value)
-      .number("asked", what.asked.value)
-      .number("answered", what.answered.value)
-      .number("settled", what.settled.value)
-      .number("restored", what.restored.value)
-      .text("covers", covers)
-      .line();
-}
-
-sync_marker parse_marker(std::string_view text) {
-  const line_reader in{text};
-  sync_marker found{{in.number("number")},   {in.number("started")}, {in.number("asked")},
-                    {in.number("answered")}, {in.number("settled")}, {in.number("restored")}};
-  const auto covers = in.text("covers");
-  std::string_view rest = covers;
-  for (auto end = rest.find(','); end != std::string_view::npos; end = rest.find(',')) {
-    if (const auto colon = rest.find(':'); colon < end)
-      std::from_chars(rest.data(), rest.data() + colon,
-                      found.covers[std::string{rest.substr(colon + 1, end - colon - 1)}].value);
-    rest.remove_prefix(end + 1);
-  }
-  return found;
 }
 
 any_record parse_record(std::string_view text) {

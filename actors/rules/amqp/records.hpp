@@ -64,6 +64,7 @@ struct policy_record {
   policy_rules rules = policy_rules::rabbitmq;
   /// Not stored. It stands for a policy of which nobody can tell whether it matches the queue.
   bool is_undecided = false;
+  std::uint64_t revision = 0; ///< the metadata replica writes it; 0: it is from before those
 };
 using policy_ptr = std::shared_ptr<const policy_record>;
 

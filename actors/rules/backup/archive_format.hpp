@@ -57,7 +57,7 @@ struct file_contents {
   file_link previous; ///< for a base's first file: the last one of the base before, if any
   wall_time written{};
   /// The base, up to this file, restores every message that was committed before this time. The
-  /// clock's epoch: this file makes no such claim.
+  /// clock's epoch: this file makes no such claim. A file with a claim ends at a cut.
   wall_time reached{};
   std::vector<archive_section> sections;
 };

@@ -50,8 +50,8 @@ std::string why_late(const backup_status& status, wall_time now) {
 std::string why_diverged(const backup_status& status, wall_time now) {
   if (status.diverged.empty() || now - status.diverged_at > diverged_alarm_duration)
     return {};
-  return who_is(status) + " had to start again at " + iso_time(status.diverged_at) + ": " +
-         status.diverged;
+  return who_is(status) + " has what the cluster lacks, as of " + iso_time(status.diverged_at) +
+         ": " + status.diverged;
 }
 
 } // namespace waybill

@@ -2,6 +2,7 @@
 #include "actors/rules/backup/base_index.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace waybill {
 
@@ -10,7 +11,7 @@ namespace {
 /// Why the section does not fit; empty: it was added.
 std::string add_to_partition(archived_partition& partition, const archive_section& section,
                              const file_contents& file) {
-  auto& [log, states, begun, bytes, late_gaps] = partition;
+  auto& [log, states, begun, bytes, late_gaps, cut] = partition;
   if (section.kind == section_kind::entries) {
     auto objection = log.objection_to(section.run);
     if (objection.empty()) {
@@ -59,6 +60,7 @@ std::string add_section(base_index& index, const archive_section& section,
     return {};
   }
   auto& partition = index.partitions[id];
+  index.beyond_cut.insert(id);
   if (const auto& log = partition.log; section.kind == section_kind::entries &&
                                        index.completed != wall_time{} && log.is_restorable() &&
                                        section.run.from.at.index > log.end().at.index)
@@ -89,6 +91,9 @@ result<void> base_index::add(const file_contents& file) {
     bytes += section.bytes;
   }
   last = file.self;
+  if (file.reached != wall_time{})
+    for (const auto id : std::exchange(beyond_cut, {}))
+      partitions[id].cut = partitions[id].log.end().at.index;
   reached = std::max(reached, file.reached);
   if (completed == wall_time{})
     completed = file.reached;

@@ -7,6 +7,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 namespace waybill {
 
@@ -37,6 +38,7 @@ struct archived_partition {
   std::optional<archived_state> begun;
   std::uint64_t bytes = 0; ///< of its entries
   std::vector<archived_gap> late_gaps;
+  log_index cut{}; ///< where its log ends in the last file that has a claim
 };
 
 struct archived_topic {
@@ -61,6 +63,7 @@ struct base_index {
   std::map<topic_id, archived_topic> topics{};
   std::map<partition_id, archived_partition> partitions{}; ///< those that have sections
   std::vector<archived_catalog> catalogs{};                ///< each differs from the one before
+  std::set<partition_id> beyond_cut{}; ///< those that have entries in later files
 
   /// Adds the next file. After an error the index is useless.
   /// @errors `damaged`, worded to follow the file's name

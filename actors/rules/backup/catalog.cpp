@@ -1,13 +1,10 @@
 // A catalog's bytes: each key and its value as a text, in the order of the keys.
 #include "actors/rules/backup/catalog.hpp"
 
-#include "actors/rules/amqp/sync_marker.hpp"
 #include "actors/rules/kafka/group_state.hpp"
 #include "storage/model/bytes.hpp"
 
 namespace waybill {
-
-bool belongs_in_catalog(std::string_view key) { return !key.starts_with(amqp::marker_prefix); }
 
 std::string encode_catalog(const catalog_records& records) {
   std::string bytes;

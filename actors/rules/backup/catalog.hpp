@@ -24,8 +24,6 @@ inline constexpr std::string_view recorded_epochs_prefix = "partitions/";
 /// Of an encoded catalog, which travels in one answer.
 inline constexpr std::size_t catalog_bytes_max = 48u << 20;
 
-/// False for records under those prefixes that only describe the running nodes.
-[[nodiscard]] bool belongs_in_catalog(std::string_view key);
 /// Leaves out the members of Kafka's groups, so that a rebalance does not change the catalog.
 [[nodiscard]] std::string encode_catalog(const catalog_records& records);
 /// @errors `damaged`

@@ -2,6 +2,8 @@
 // runs that are settled, which the store must know as dropped before it takes any entry.
 #include "actors/rules/backup/restoration.hpp"
 
+#include "actors/rules/backup/cut.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -34,6 +36,8 @@ const archived_state* restoration::choose_state(const archived_partition& of) co
   const archived_state* chosen = nullptr;
   for (const auto& each : of.states) {
     const auto start = chosen ? chosen->at.at.index : log_index{};
+    if (ends_at_cut_ && each.at.at.index > of.cut)
+      break;
     if (each.at.stamped <= horizon || (!until_ && start < of.log.last_missing()))
       chosen = &each;
   }
@@ -61,8 +65,10 @@ result<std::vector<restore_gap>> restoration::plan(std::span<const partition_id>
   const auto& archived = from_.index().partitions;
   for (const auto id : partitions) {
     auto& each = plans_[id];
-    if (const auto found = archived.find(id); found != archived.end())
+    if (const auto found = archived.find(id); found != archived.end()) {
       each.state = choose_state(found->second);
+      each.cut = found->second.cut;
+    }
     if (!each.state)
       continue;
     auto state = from_.read_checkpoint(*each.state);
@@ -122,6 +128,14 @@ result<void> restoration::write(store& data, replica_builder& builder, milliseco
   return append(to);
 }
 
+std::vector<partition_id> restoration::shortened() const {
+  std::vector<partition_id> all;
+  for (const auto& [id, each] : plans_)
+    if (each.is_shortened || (ends_at_cut_ && each.has_gap))
+      all.push_back(id);
+  return all;
+}
+
 result<void> restoration::begin(partition_id id, partition_plan& plan, const output& to) {
   if (!plan.state) {
     for (const auto& ended : {to.data.abandon_filling(id), to.data.end_copy(id)})
@@ -144,6 +158,9 @@ result<void> restoration::take(const archive_section& section, const section_ref
   if (!entries)
     return entries.error();
   for (auto& e : *entries) {
+    plan.is_shortened = plan.is_shortened || (ends_at_cut_ && e.index > plan.cut && may_settle(e));
+    if (plan.is_shortened)
+      break;
     const auto bytes = sizeof(entry) + entry_header_bytes + e.body.size();
     if (e.index <= plan.start) {
       plan.unfilled.push_back(std::move(e));

@@ -33,9 +33,13 @@ struct restore_gap {
 
 class restoration {
 public:
-  /// @param until entries with a later stamp are left out. None: each log is restored as far as it
-  ///   is complete
-  restoration(base_source& from, std::optional<wall_time> until) : from_{from}, until_{until} {}
+  enum class extent : std::uint8_t {
+    cut,       ///< after the base's last cut, a log goes on only until it would settle messages
+    everything ///< each log is restored as far as it is complete
+  };
+  /// @param until entries with a later stamp are left out, whatever `most` is
+  restoration(base_source& from, std::optional<wall_time> until, extent most = extent::everything)
+      : from_{from}, until_{until}, ends_at_cut_{!until && most == extent::cut} {}
 
   /// Decides what to read, and writes nothing.
   /// @returns the partitions that cannot be restored to that time @errors the source's
@@ -51,6 +55,8 @@ public:
   /// After an error they are incomplete. @pre `plan` has returned no gap
   [[nodiscard]] result<void> write(store& data, replica_builder& builder, milliseconds now,
                                    const progress_handler& progress);
+  /// The partitions of which `write` has left out entries after the cut.
+  [[nodiscard]] std::vector<partition_id> shortened() const;
 
 private:
   struct partition_plan {
@@ -59,7 +65,8 @@ private:
     std::vector<offset_range> needed{};    ///< by the state
     shipped_log filled{};                  ///< the runs up to the state that are worth reading
     log_point end{};                       ///< the last run to be read, which `until` may cut
-    bool has_gap = false, has_passed_until = false;
+    log_index cut{};
+    bool has_gap = false, has_passed_until = false, is_shortened = false;
     bool is_filling = false;
     std::vector<entry> unfilled{};
     std::size_t unfilled_bytes = 0;
@@ -84,6 +91,7 @@ private:
 
   base_source& from_;
   std::optional<wall_time> until_;
+  bool ends_at_cut_;
   std::map<partition_id, partition_plan> plans_;
   std::uint64_t bytes_ = 0;
   std::vector<entry> unappended_;

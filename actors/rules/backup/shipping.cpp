@@ -22,7 +22,7 @@ public:
     // Only the leader can tell a diverged log from a stale description.
     const bool is_in_doubt =
         goal_.commit.index <= log_.end().at.index && goal_.commit != log_.end().at;
-    if ((is_in_doubt && !read_slice()) || !read_up_to(goal_.commit.index))
+    if ((is_in_doubt && !read_slice(no_end)) || !read_up_to(goal_.commit.index))
       return outcome_;
     if (log_.is_restorable() && !goal_.wants_state)
       return outcome_;
@@ -38,6 +38,7 @@ public:
 
 private:
   using kind = shipping_outcome::kind;
+  static constexpr log_index no_end{UINT64_MAX};
 
   bool stop(kind what, std::string detail) {
     outcome_ = shipping_outcome{what, std::move(detail)};
@@ -55,7 +56,7 @@ private:
   bool read_up_to(log_index index) {
     while (log_.end().at.index < index) {
       const auto before = log_.end().at.index;
-      if (!read_slice())
+      if (!read_slice(goal_.is_cut ? index : no_end))
         return false;
       if (log_.end().at.index == before)
         return stop(kind::incomplete,
@@ -64,17 +65,21 @@ private:
     return true;
   }
 
-  bool read_slice() {
+  bool read_slice(log_index last) {
     const auto slice = source_.read_log(goal_.partition, log_.end().at);
     if (!slice)
       return unreadable(slice.error());
     if (!slice->diverged.empty())
       return stop(kind::diverged, slice->diverged);
-    const auto entries = decode_entries_in_place(slice->entries, slice->count);
+    auto entries = decode_entries_in_place(slice->entries, slice->count);
     if (!entries)
       return unreadable(entries.error());
     if (!entries->empty() && entries->front().partition != goal_.partition.id)
       return stop(kind::incomplete, "the node sent entries of another partition");
+    const bool is_trimmed =
+        !entries->empty() && entries->front().index <= last && entries->back().index > last;
+    while (is_trimmed && entries->back().index > last)
+      entries->pop_back();
     auto bytes = slice->entries.view();
     for (std::span<const entry> rest{*entries}; !rest.empty();) {
       std::size_t count = 1;
@@ -89,7 +94,8 @@ private:
       rest = rest.subspan(count);
       bytes.remove_prefix(size);
     }
-    return slice->end.at.index <= log_.end().at.index || put({slice->end, slice->end}, {}, {});
+    return is_trimmed || slice->end.at.index <= log_.end().at.index ||
+           put({slice->end, slice->end}, {}, {});
   }
 
   bool put(const log_run& run, std::span<const entry> entries, const shared_bytes& bytes) {

@@ -49,6 +49,8 @@ struct shipping_goal {
   log_position commit; ///< as the leader has just described it
   /// Take a state also if no gap requires one. It shortens a restore.
   bool wants_state = false;
+  /// Take no entry after `commit`, unless a gap or a state requires it.
+  bool is_cut = false;
 };
 
 struct shipping_outcome {

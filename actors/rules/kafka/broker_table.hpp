@@ -1,5 +1,4 @@
-// The coordinator's record of the cluster id, the brokers, and their producer ids. Every node
-// remembers the whole table, and writes back what the coordinator has lost.
+// The coordinator's record of the cluster id, the brokers, and their producer ids.
 #pragma once
 
 #include "storage/model/types.hpp"
@@ -7,6 +6,9 @@
 #include <vector>
 
 namespace waybill::kafka {
+
+inline constexpr std::string_view broker_table_prefix = "kafka/cluster/";
+inline constexpr std::string_view broker_table_key = "kafka/cluster/brokers";
 
 struct broker_info {
   std::int32_t id = 0;

@@ -267,7 +267,9 @@ void claimant::tell_lacking_word(const candidate& c) {
            (c.is_whole ? " was disconnected from the coordinator for a while" : " was restarted") +
            ", and only another member of the in-sync set can verify that its log has every "
            "confirmed message. Start node " +
-           others + "; if it never comes back, `waybill partition force-leader` makes node " +
+           others +
+           ". If it is running, ZooKeeper may have lost data: run `waybill cluster adopt`. If it "
+           "never comes back, `waybill partition force-leader` makes node " +
            node + " the leader with the log that it has"});
 }
 

@@ -156,6 +156,7 @@ std::vector<replica_nodes> spread_replicas(std::vector<roomy_node> nodes, std::u
                                            std::size_t replicas) {
   WAYBILL_ASSERT(replicas >= 1 && replicas <= nodes.size());
   std::vector<replica_nodes> result(partitions);
+  std::map<std::string, std::size_t> led; ///< of this topic
   for (auto& chosen : result) {
     std::set<std::string> racks; ///< a node without a rack shares none
     const auto take = [&](auto&& weight) {
@@ -169,7 +170,10 @@ std::vector<replica_nodes> spread_replicas(std::vector<roomy_node> nodes, std::u
       ++best->replicas;
       return best;
     };
-    ++take([](const roomy_node& n) { return std::pair{n.leaders, n.replicas}; })->leaders;
+    ++take([&led](const roomy_node& n) {
+        return std::tuple{led[n.name], n.leaders, n.replicas};
+      })->leaders;
+    ++led[chosen.front()];
     while (chosen.size() < replicas)
       take([](const roomy_node& n) { return std::pair{n.replicas, n.leaders}; });
   }

@@ -22,8 +22,8 @@ struct roomy_node {
 /// The nodes of a partition's replicas, the preferred leader first.
 using replica_nodes = std::vector<std::string>;
 
-/// The nodes for each partition. Leaders and replicas go to the nodes that have the fewest, in
-/// different racks while there are any.
+/// The nodes for each partition. Leaders and replicas go to the nodes that have the fewest, first
+/// of this topic and then of all, in different racks while there are any.
 /// @pre `replicas` is 1 to the number of nodes
 [[nodiscard]] std::vector<replica_nodes>
 spread_replicas(std::vector<roomy_node> nodes, std::uint32_t partitions, std::size_t replicas);

@@ -10,11 +10,15 @@ namespace waybill {
 
 namespace {
 
+constexpr milliseconds keep_in_doubt = std::chrono::years{100};
+
 std::string maximum_retention_text(const retention_settings& settings) {
   std::string text =
       settings.age > milliseconds{0} ? "retain-age " + to_string(limit_value{settings.age}) : "";
   if (settings.bytes > 0)
     text += (text.empty() ? "retain-bytes " : ", retain-bytes ") + std::to_string(settings.bytes);
+  if (settings.revision > 0)
+    text += ", revision " + std::to_string(settings.revision);
   return text;
 }
 
@@ -22,6 +26,7 @@ std::string maximum_retention_text(const retention_settings& settings) {
 
 void retention_watch::set(const retention_settings& settings) {
   context_.set_retention(settings);
+  was_keeping_ = was_keeping_ && settings.is_in_doubt;
   looked_at_.reset();
   auto& lead = context_.lead();
   if (lead.has_begun())
@@ -49,6 +54,7 @@ void retention_watch::look_at_grace() {
   auto& lead = context_.lead();
   const auto now = context_.time().steady;
   if (!grace_until_) {
+    was_keeping_ = settings().is_in_doubt && context_.groups().kept_from();
     const bool is_needed = lead.log().last().index > log_index{1} && context_.has_version_0_3();
     grace_until_ = now + (is_needed ? lead.terms().broadcast_grace : milliseconds{0});
   }
@@ -60,6 +66,8 @@ void retention_watch::look_at_grace() {
 
 retention_settings retention_watch::with_grace() const {
   auto all = settings();
+  if (all.is_in_doubt)
+    all = {.keep = all.keep.count() > 0 || was_keeping_ ? keep_in_doubt : milliseconds{0}};
   if (is_in_grace_)
     all.keep = std::max(all.keep, context_.lead().terms().broadcast_grace);
   return all;

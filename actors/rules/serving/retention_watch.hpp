@@ -26,7 +26,8 @@ private:
   void let_go_of_skipped();
 
   desk_context& context_;
-  std::optional<milliseconds> looked_at_;   ///< under these settings
+  std::optional<milliseconds> looked_at_; ///< under these settings
+  bool was_keeping_ = false; ///< the log was, when this leader began with settings in doubt
   std::optional<milliseconds> grace_until_; ///< none: it has not led yet
   bool is_in_grace_ = false;
   bool is_dropping_ = false, is_letting_go_ = false; ///< an entry for it is not committed yet

@@ -196,6 +196,8 @@ status alarms(context& c, const alarms_settings& s) {
   bool any = false, all_answered = true;
   auto told = ask_for_alarms(nodes, c);
   for (auto& each : told) {
+    if (!each.why.empty() && each.node.is_leaving())
+      continue; // its replicas, if any, have alarms on the other nodes
     if (!each.why.empty()) {
       all_answered = false;
       to.note(each.node, "its alarms are unknown: " + each.why);

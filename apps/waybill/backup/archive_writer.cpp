@@ -6,6 +6,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <fcntl.h>
+#include <fstream>
 #include <sys/file.h>
 #include <sys/stat.h>
 
@@ -88,6 +89,23 @@ result<descriptor> lock_archive(const fs::path& archive) {
     return unwritable(path);
   return failure{ec::directory_held, "another `waybill backup run` is writing to `" +
                                          archive.string() + "`: stop it, or wait until it ends"};
+}
+
+std::string first_host(const descriptor& lock, const std::string& own) {
+  std::string stored(256, '\0');
+  const auto bytes = ::pread(lock.get(), stored.data(), stored.size(), 0);
+  if (bytes > 0)
+    return stored.substr(0, static_cast<std::size_t>(bytes));
+  static_cast<void>(write_all(lock, own)); // otherwise the next run tries again
+  return own;
+}
+
+void note_damage(const fs::path& base, std::size_t faults) {
+  std::error_code ignored;
+  if (faults == 0)
+    fs::remove(base / damaged_marker, ignored);
+  else
+    std::ofstream{base / damaged_marker} << archive_file_name(1) << '\n';
 }
 
 result<void> write_marker(const fs::path& base, const char* marker, std::uint64_t number) {

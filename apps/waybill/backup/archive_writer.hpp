@@ -13,11 +13,18 @@ namespace waybill::cli {
 
 /// In a base's folder: the base ended because the cluster lost entries that it has.
 inline constexpr const char* diverged_marker = "DIVERGED";
+/// In a base's folder: a check has found a fault, so no run continues the base or counts on it.
+inline constexpr const char* damaged_marker = "DAMAGED";
 
 /// Creates the directory if it is missing, and locks it until the descriptor is closed.
 /// @errors `directory_held`: another process writes there; `bad_argument`: it is a file, a base or
 /// a data directory; `storage_failed`, `disk_full`
 [[nodiscard]] result<descriptor> lock_archive(const std::filesystem::path& archive);
+/// The host that first locked the archive, which its lock file remembers: in a container, each run
+/// has another. @returns `own` if that cannot be read
+[[nodiscard]] std::string first_host(const descriptor& lock, const std::string& own);
+/// Writes or removes `damaged_marker`, if the folder can be written. Needs no lock.
+void note_damage(const std::filesystem::path& base, std::size_t faults);
 /// Replaces a marker of the base, which `read_marker` reads. @errors as the writer's
 [[nodiscard]] result<void> write_marker(const std::filesystem::path& base, const char* marker,
                                         std::uint64_t number);

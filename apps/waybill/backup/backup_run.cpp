@@ -2,6 +2,7 @@
 // user's command has taken that file.
 #include "apps/waybill/backup/backup_run.hpp"
 
+#include "actors/coordination/cluster_records.hpp"
 #include "apps/waybill/backup/archive_reader.hpp"
 #include "apps/waybill/backup/archive_upkeep.hpp"
 #include "apps/waybill/backup/base_copier.hpp"
@@ -33,6 +34,14 @@ void must_succeed(const result<void>& outcome) {
     throw client_error{outcome.error()};
 }
 
+bool is_from_before_evidence(base_reader& base) {
+  const auto& catalogs = base.index().catalogs;
+  auto catalog = catalogs.empty() ? failure{} : base.read_catalog(catalogs.back());
+  const auto record =
+      catalog ? parse_version_record((*catalog)[std::string{version_key}]) : failure{};
+  return record && record->version < cluster_version_0_3;
+}
+
 class backup_runner {
 public:
   backup_runner(context& c, const backup_options& options)
@@ -44,6 +53,9 @@ public:
     if (!lock)
       throw client_error{lock.error()};
     lock_ = *std::move(lock);
+    name_ = options_.name.empty()
+                ? default_backup_name(options_.directory, first_host(lock_, this_host()))
+                : options_.name;
     resume_or_begin();
     send_note(); // so that a first backup that never ends is noticed too
     {
@@ -78,12 +90,16 @@ private:
         must_succeed(remove_base(bases->back()));
         continue;
       }
-      if (!loaded)
+      if (!loaded) {
         c_.err.note(sentence(loaded.error().detail) + " Starting a new base.");
+        compare_damaged(bases->back());
+      }
       if (!loaded || (options_.new_base && index.reached == wall_time{}) ||
           read_marker(bases->back(), diverged_marker) > 0)
         return begin_base(index.last, bases->back().filename());
       open_base(bases->back(), index);
+      if (is_from_before_evidence(reader))
+        copier_->set_began_before_evidence();
       is_last_round_ = options_.new_base;
       return;
     }
@@ -107,7 +123,8 @@ private:
     copier_.emplace(source_, folder, index);
     base_started_ = index.started;
     copied_ = in_base_ = index.reached;
-    has_removed_old_ = is_last_round_ = false;
+    has_removed_old_ = is_last_round_ = is_cut_ = false;
+    missing_.clear();
     uploaded_file_ = copier_->writer().last();
     copier_->writer().after_section = [this](const archive_section& section) {
       return after_section(section);
@@ -125,9 +142,11 @@ private:
 
   /// An election or a first checkpoint takes a moment, so an incomplete round is repeated.
   void copy_once() {
+    leave_if_damaged();
     copy_round();
     const auto deadline = backup_clock::now() + c_.timeout.value_or(30s);
-    while (!problems_.empty() && backup_clock::now() < deadline && pause(500ms)) {
+    while (!problems_.empty() && missing_.empty() && backup_clock::now() < deadline &&
+           pause(500ms)) {
       copier_->expire_catalog();
       copy_round();
     }
@@ -138,8 +157,10 @@ private:
     auto next_commit = backup_clock::now();
     do {
       const bool is_due = backup_clock::now() >= next_commit;
-      if (is_due)
+      if (is_due) {
         copier_->expire_catalog();
+        leave_if_damaged();
+      }
       copy_round();
       if (!is_due || stop_signal::requested())
         continue;
@@ -167,15 +188,42 @@ private:
                         backup_time() - base_started_ >= options_.base_every.value_or(7 * 24h);
     if (stop_signal::requested() || !(is_last_round_ || (is_complete && is_old)))
       return;
-    finish_file();
-    next_base();
+    if (missing_.empty()) {
+      finish_file();
+      next_base();
+    } else {
+      leave_diverged_base(std::string{missing_});
+    }
     copy_into_base();
+  }
+
+  void leave_if_damaged() {
+    const auto& writer = copier_->writer();
+    const auto folder = writer.folder();
+    if (writer.last().base != folder.filename() || !is_known_damaged(folder, writer.last().number))
+      return;
+    c_.err.note("`" + folder.string() + "` is damaged. Starting a new base.");
+    note_damage(folder, 1);
+    compare_damaged(folder);
+    reached_ = {};
+    next_base();
+  }
+
+  /// The next base knows nothing of this one, so it would not notice that the cluster is empty.
+  void compare_damaged(const std::filesystem::path& base) {
+    const auto diverged = check_divergence(base, {}, source_);
+    if (!diverged || diverged->empty())
+      return;
+    diverged_ = *diverged;
+    c_.err.note(sentence(diverged_) + " `" + base.string() +
+                "` may hold messages that the cluster has lost, so --keep will not remove it.");
   }
 
   /// @returns whether the round was complete
   bool copy_into_base() {
     if (stop_signal::requested())
       return false;
+    is_cut_ = false;
     auto outcome = copier_->copy_round(backup_time(), progress_);
     if (!outcome && outcome.error().code == ec::stopping)
       return false;
@@ -183,6 +231,10 @@ private:
       throw client_error{outcome.error()};
     for (const auto& event : outcome->events)
       c_.err.note(sentence(event));
+    is_cut_ = outcome->is_cut && outcome->diverged.empty();
+    missing_ = outcome->missing;
+    if (!missing_.empty())
+      diverged_ = missing_;
     if (!outcome->diverged.empty()) {
       leave_diverged_base(outcome->diverged);
       outcome->problems = {"the new base is not complete yet"};
@@ -219,8 +271,9 @@ private:
   // ---- Files ------------------------------------------------------------------------------------
 
   void finish_file() {
-    must_succeed(copier_->writer().finish_file(copied_));
-    in_base_ = copied_;
+    must_succeed(copier_->writer().finish_file(is_cut_ ? copied_ : wall_time{}));
+    if (is_cut_)
+      in_base_ = copied_;
   }
 
   void upload() {
@@ -236,11 +289,11 @@ private:
   /// Makes the rounds so far count.
   void commit() {
     const auto idle_max = options_.follow && !stop_signal::requested() ? idle_file_interval : 0ms;
-    if (copier_->writer().has_unfinished_file() || copied_ - in_base_ > idle_max)
+    if (copier_->writer().has_unfinished_file() || (is_cut_ && copied_ - in_base_ > idle_max))
       finish_file();
     upload();
     if (upload_problem_.empty())
-      reached_ = std::max(reached_, copied_);
+      reached_ = std::max(reached_, is_cut_ ? copied_ : in_base_);
     else if (!contains(problems_, upload_problem_))
       problems_.push_back(upload_problem_);
     if (problems_.empty() && in_base_ != wall_time{} && !std::exchange(has_removed_old_, true))
@@ -253,13 +306,16 @@ private:
   void remove_old() {
     if (options_.keep == 0)
       return;
-    const auto expired = expired_bases(archive_, options_.keep);
-    if (!expired)
-      throw client_error{expired.error()};
+    const auto bases = expired_bases(archive_, options_.keep);
+    if (!bases)
+      throw client_error{bases.error()};
+    bool is_verified = false;
     // A leader that was forced while a newer base was being written has left no trace in that base.
-    for (const auto& base : *expired) {
-      const auto diverged = check_divergence(base, source_);
+    for (const auto& base : bases->expired) {
+      const auto diverged = check_divergence(base, bases->deleted, source_);
       if (diverged && diverged->empty()) {
+        if (!std::exchange(is_verified, true) && !verify(bases->newest))
+          return;
         must_succeed(remove_base(base));
         c_.err.note("Removed the old base `" + base.string() + "`.");
         continue;
@@ -272,6 +328,13 @@ private:
     }
   }
 
+  bool verify(const std::filesystem::path& base) {
+    const auto fault = first_fault(base);
+    if (fault && !fault->empty())
+      problems_.push_back("no old base was removed, because the newest is damaged: " + *fault);
+    return fault && fault->empty();
+  }
+
   // ---- Reports ----------------------------------------------------------------------------------
 
   /// The backup is good without the note; the nodes raise an alarm if it stays away.
@@ -279,7 +342,7 @@ private:
     if (stop_signal::requested() && !is_noted_) // it would only wait for the cluster again
       return;
     const auto noted = source_.note(
-        {.name = options_.name.empty() ? default_backup_name(options_.directory) : options_.name,
+        {.name = name_,
          .lag = reached_ == wall_time{} ? -1ms : std::max(0ms, backup_time() - reached_),
          .late_after = options_.late_after.value_or(
              options_.follow ? 5min + options_.every.value_or(0ms) : milliseconds{26h}),
@@ -349,7 +412,9 @@ private:
   bool is_last_round_ = false; ///< of this base, because of --new-base
   bool is_noted_ = true;
   std::string diverged_; ///< until the cluster has recorded it
-  std::string upload_problem_;
+  std::string name_, upload_problem_;
+  std::string missing_; ///< as of the last round that could tell
+  bool is_cut_ = false; ///< the base ends at one
   std::vector<std::string> problems_, shown_problems_;
   round_progress progress_;
   std::atomic<std::uint64_t> bytes_ = 0;

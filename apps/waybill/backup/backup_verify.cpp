@@ -2,6 +2,7 @@
 #include "apps/waybill/backup/backup_verify.hpp"
 
 #include "apps/waybill/audit/receipts_input.hpp"
+#include "apps/waybill/backup/archive_writer.hpp"
 #include "apps/waybill/backup/base_check.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
@@ -31,6 +32,9 @@ public:
       read_receipts(options_.receipts, [this](std::string_view text) { add_receipt(text); });
     base_index following;
     for (auto folder = bases->rbegin(); folder != bases->rend(); ++folder) {
+      if (std::next(folder) == bases->rend() && is_expiring(*folder))
+        break;
+      check_follows(following.follows, *folder);
       base_reader base{*folder};
       verify_base(base, base.load(&following));
       following.follows = base.index().follows;
@@ -47,6 +51,24 @@ public:
   }
 
 private:
+  /// An object store's retention rule removes the oldest base file by file.
+  bool is_expiring(const std::filesystem::path& oldest) {
+    std::error_code unknown;
+    if (reached_ == wall_time{} || std::filesystem::exists(oldest / archive_file_name(1), unknown))
+      return false;
+    c_.err.note("Base " + oldest.filename().string() +
+                " is skipped: its first files have expired, and a newer base is complete.");
+    return true;
+  }
+
+  /// `--keep` removes the bases after one that has diverged.
+  void check_follows(const file_link& follows, const std::filesystem::path& older) {
+    if (follows.number == 0 || follows.base <= older.filename() ||
+        read_marker(older, diverged_marker) > 0)
+      return;
+    missing_base_ = "the base after it, " + follows.base + ", is missing";
+  }
+
   void add_receipt(std::string_view text) {
     ++asked_;
     if (const auto parsed = parse_receipt(text))
@@ -89,9 +111,12 @@ private:
       throw client_error{found.error()};
     if (!loaded)
       found->faults.insert(found->faults.begin(), loaded.error().detail);
-    faults_ += found->faults.size();
+    note_damage(base.folder(), found->faults.size());
     if (found->faults.empty())
       reached_ = std::max(reached_, index.reached);
+    if (!missing_base_.empty())
+      found->faults.push_back(std::exchange(missing_base_, {}));
+    faults_ += found->faults.size();
     show_base(name, index, *found);
   }
 
@@ -140,7 +165,8 @@ private:
     const bool has_receipts = !options_.receipts.empty();
     const bool is_good = faults_ == 0 && reached_ != wall_time{} && proved_ == asked_ &&
                          (asked_ > 0 || !has_receipts);
-    std::string text = faults_ > 0 ? "The backup is damaged: " + counted(faults_, "fault") + "."
+    std::string text = faults_ > 0 ? "The backup is damaged: " + counted(faults_, "fault") +
+                                         ". `waybill backup run` does not continue a damaged base."
                        : reached_ == wall_time{}
                            ? "The backup is incomplete: continue it with `waybill backup run`."
                            : "The backup is intact up to " + iso_time(reached_) + ".";
@@ -166,6 +192,7 @@ private:
   std::uint64_t asked_ = 0, proved_ = 0, faults_ = 0;
   wall_time reached_{}; ///< by a base without faults
   std::string pending_;
+  std::string missing_base_; ///< a fault for the next base that is verified
 };
 
 } // namespace

@@ -40,15 +40,23 @@ base_copier::base_copier(cluster_source& source, std::filesystem::path folder,
 result<round_outcome> base_copier::copy_round(wall_time now, round_progress& progress) {
   round_ = {};
   current_ = {};
-  auto listed = source_.topics_with_trash();
-  if (!listed) {
-    if (const auto noted = unless_fatal("the topics cannot be listed", listed.error()); !noted)
+  auto listing = source_.topics(cluster_source::trash::included);
+  if (!listing) {
+    if (const auto noted = unless_fatal("the topics cannot be listed", listing.error()); !noted)
       return noted.error();
+    round_.is_cut = is_cut_;
     return round_;
   }
+  is_cut_ = false;
+  const auto* const listed = &listing->topics;
   if (!is_catalog_fresh_ || names_by_id(*listed) != catalog_topics_)
-    if (const auto updated = update_catalog(*listed, now); !updated)
+    if (const auto updated = update_catalog(*listing, now); !updated)
       return updated.error();
+  round_.is_cut = listing->no_cut.empty();
+  if (!round_.is_cut)
+    round_.problems.push_back(listing->no_cut);
+  if (!is_catalog_fresh_ && lacks_topic(*listed))
+    keep_known_topics(listing->topics);
   if (const auto updated = update_topics(*listed, now); !updated)
     return updated.error();
 
@@ -73,7 +81,8 @@ result<round_outcome> base_copier::copy_round(wall_time now, round_progress& pro
         add_problem(topic.id, partition_text(topic.name, number) + " is changing its leader");
       progress.done = done_after;
     }
-  if (current_.began != wall_time{})
+  is_cut_ = round_.is_cut;
+  if (current_.began != wall_time{} && is_cut_ && round_.missing.empty())
     conclude();
   return round_;
 }
@@ -81,6 +90,13 @@ result<round_outcome> base_copier::copy_round(wall_time now, round_progress& pro
 void base_copier::add_problem(topic_id topic, std::string text) {
   current_.unfinished.insert(topic);
   round_.problems.push_back(std::move(text));
+}
+
+/// The partition may have a moved message, unless it is about to get its first leader.
+void base_copier::add_unread(partition_id which, std::string text) {
+  add_problem(which.topic, std::move(text));
+  if (!new_topics_.contains(which.topic))
+    round_.is_cut = false;
 }
 
 /// Where clients create and delete queues all the time, some topic is without a leader in every
@@ -103,15 +119,21 @@ result<void> base_copier::unless_fatal(const char* doing, const failure& why) {
   return {};
 }
 
-result<void> base_copier::update_catalog(topic_list& listed, wall_time now) {
+result<void> base_copier::update_catalog(source_listing& listed, wall_time now) {
   const auto catalog = source_.read_catalog(&epochs_);
   is_catalog_fresh_ = static_cast<bool>(catalog);
   if (!catalog)
     return unless_fatal("the definitions of topics and users cannot be read", catalog.error());
-  current_.began = now;
   catalog_topics_ = names_by_id(*catalog);
-  if (names_by_id(listed) != catalog_topics_)
+  if (names_by_id(listed.topics) != catalog_topics_)
     reconcile(listed);
+  const auto checked = check_vanished(listed.topics);
+  is_catalog_fresh_ = checked && round_.missing.empty();
+  if (!checked)
+    return unless_fatal("the deletion of a topic cannot be checked", checked.error());
+  current_.began = now;
+  if (!is_catalog_fresh_) // the catalog of a cluster that came back empty has no users either
+    return {};
   const auto bytes = encode_catalog(*catalog);
   if (const auto hash = hash_of(bytes); std::exchange(catalog_hash_, hash) != hash)
     return writer_.put_catalog(bytes, now);
@@ -120,10 +142,11 @@ result<void> base_copier::update_catalog(topic_list& listed, wall_time now) {
 
 /// A second list tells a topic that has just come or gone from one that the node or the coordinator
 /// has lost. Topics that are newer than the catalog wait for the next round.
-void base_copier::reconcile(topic_list& listed) {
+void base_copier::reconcile(source_listing& listing) {
+  auto& listed = listing.topics;
   const auto first = names_by_id(listed);
-  if (auto again = source_.topics_with_trash())
-    listed = *std::move(again);
+  if (auto again = source_.topics(cluster_source::trash::included))
+    listing = *std::move(again);
   std::erase_if(listed, [&](const source_topic& topic) {
     return !first.contains(topic.id) && !catalog_topics_.contains(topic.id);
   });
@@ -136,16 +159,76 @@ void base_copier::reconcile(topic_list& listed) {
       add_problem(id, "the node does not know topic " + name + " yet");
 }
 
-result<void> base_copier::update_topics(const topic_list& listed, wall_time now) {
+bool base_copier::has_messages(topic_id id) const {
+  return std::any_of(partitions_.lower_bound({id, 0}), partitions_.upper_bound({id, UINT32_MAX}),
+                     [](const auto& each) { return each.second.log.end().next_offset.value > 0; });
+}
+
+/// Where there can be no evidence, a topic that is left says that this is still the same cluster.
+result<void> base_copier::check_vanished(const topic_list& listed) {
   const auto current = names_by_id(listed);
+  const auto is_there = [&](topic_id id) {
+    return current.contains(id) || catalog_topics_.contains(id);
+  };
+  const bool shares_topic =
+      std::ranges::any_of(topics_, [&](const auto& each) { return is_there(each.first); });
+  std::optional<result<bool>> has_evidence;
+  std::vector<std::string> missing;
   for (const auto& [id, topic] : topics_) {
-    if (!is_catalog_fresh_ || topic.deleted != wall_time{} || current.contains(id) ||
-        catalog_topics_.contains(id))
+    if (topic.deleted != wall_time{} || is_there(id))
       continue;
+    if (!has_evidence)
+      has_evidence = source_.proves_deletions();
+    if (!*has_evidence)
+      return has_evidence->error();
+    bool is_deleted =
+        !has_messages(id) || (shares_topic && (began_before_evidence_ || !**has_evidence));
+    if (!is_deleted && **has_evidence) {
+      const auto slice = source_.read_log({topic.name, {id, 0}}, partitions_[{id, 0}].log.end().at);
+      is_deleted = !slice && slice.error().code == ec::unknown_topic;
+      if (!slice && !is_deleted && slice.error().code != ec::not_found)
+        return slice.error();
+    }
+    if (is_deleted)
+      deleted_.insert(id);
+    else
+      missing.push_back(topic.name);
+  }
+  began_before_evidence_ = began_before_evidence_ && !missing.empty();
+  if (missing.empty())
+    return {};
+  round_.missing =
+      "the cluster no longer has topic " + missing.front() +
+      (missing.size() > 1 ? " and " + std::to_string(missing.size() - 1) + " more" : "") +
+      ", and nothing says that it was deleted";
+  round_.problems.push_back(round_.missing +
+                            ": restore it, or use --new-base, which keeps this base");
+  return {};
+}
+
+bool base_copier::lacks_topic(const topic_list& listed) const {
+  const auto current = names_by_id(listed);
+  return std::ranges::any_of(topics_, [&current](const auto& each) {
+    return each.second.deleted == wall_time{} && !current.contains(each.first);
+  });
+}
+
+/// In a cluster that came back empty, clients create their topics anew. A restore must not take
+/// those for the successors of the lost ones.
+void base_copier::keep_known_topics(topic_list& listed) {
+  std::erase_if(listed, [this](const source_topic& each) { return !topics_.contains(each.id); });
+  deleted_.clear();
+  round_.is_cut = false;
+}
+
+result<void> base_copier::update_topics(const topic_list& listed, wall_time now) {
+  for (const auto id : std::exchange(deleted_, {}))
     if (auto taken = put_deletion(id, now); !taken)
       return taken;
-  }
+  new_topics_.clear();
   for (const auto& topic : listed) {
+    if (has_listed_ && !topics_.contains(topic.id))
+      new_topics_.insert(topic.id);
     const auto count = static_cast<std::uint32_t>(topic.partitions.size());
     auto& known = topics_[topic.id];
     // A topic in the trash keeps its name here, and counts as deleted. It is still copied.
@@ -161,6 +244,7 @@ result<void> base_copier::update_topics(const topic_list& listed, wall_time now)
       if (auto taken = put_deletion(topic.id, now); !taken)
         return taken;
   }
+  has_listed_ = true;
   return {};
 }
 
@@ -175,17 +259,17 @@ result<void> base_copier::copy_partition(const source_topic& topic, std::uint32_
                                          wall_time now) {
   const auto name = partition_text(topic.name, number);
   const auto& [commit, unavailable, uncommitted] = topic.partitions[number];
+  const partition_id id{topic.id, number};
   if (!unavailable.empty()) {
-    add_problem(topic.id, name + " has no leader: " + unavailable);
+    add_unread(id, name + " has no leader: " + unavailable);
     return {};
   }
-  const partition_id id{topic.id, number};
   auto& [log, state_asked] = partitions_[id];
   const auto had = log.end().at.index;
   const bool wants_state = commit.index > had && now - state_asked >= state_interval;
   if (wants_state)
     state_asked = now;
-  const auto outcome = ship({{topic.name, id}, commit, wants_state}, source_, writer_, log);
+  const auto outcome = ship({{topic.name, id}, commit, wants_state, true}, source_, writer_, log);
   if (!outcome)
     return outcome.error();
   if (had.value > 0 && log.last_missing() > had)
@@ -195,10 +279,16 @@ result<void> base_copier::copy_partition(const source_topic& topic, std::uint32_
         ": the node had deleted settled messages first, so a restore cannot end there");
   if (outcome->what == shipping_outcome::kind::diverged)
     round_.diverged = name + ": " + outcome->detail;
-  else if (outcome->what != shipping_outcome::kind::complete)
+  else if (outcome->what == shipping_outcome::kind::incomplete)
+    add_unread(id, name + ": " + outcome->detail);
+  else if (outcome->what == shipping_outcome::kind::deleted)
     add_problem(topic.id, name + ": " + outcome->detail);
   else if (!uncommitted.empty())
     add_problem(topic.id, name + ": " + uncommitted);
+  if (log.end().at.index > std::max(had, commit.index)) {
+    round_.is_cut = false;
+    round_.problems.push_back(name + " is ahead of the others, because of a newer checkpoint");
+  }
   return {};
 }
 

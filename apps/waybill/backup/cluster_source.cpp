@@ -33,10 +33,13 @@ result<log_slice> fetch_log(client* cluster, const partition_ref& partition,
   return try_ask(*cluster, model::read_log_request{partition, after});
 }
 
-std::string this_host() {
-  std::array<char, 256> name{};
-  ::gethostname(name.data(), name.size() - 1);
-  return name.data();
+commit_listing commits_of(const std::vector<source_topic>& topics) {
+  commit_listing all;
+  for (const auto& topic : topics)
+    for (std::uint32_t number = 0; number < topic.partitions.size(); ++number)
+      if (topic.partitions[number].unavailable.empty())
+        all[{topic.id, number}] = {topic.name, topic.partitions[number].commit};
+  return all;
 }
 
 std::string absolute_path(const std::string& path) {
@@ -87,11 +90,43 @@ static result<std::vector<source_topic>> source_topics_of(result<std::vector<top
   return all;
 }
 
-result<std::vector<source_topic>> cluster_source::topics() {
-  return source_topics_of(try_ask(cluster_, model::list_topics_request{}));
+/// Positions that two listings have in common were all there at one moment.
+result<source_listing> cluster_source::topics(trash deleted) {
+  std::vector<commit_listing> seen{last_cut_};
+  auto listed = list(deleted);
+  for (; listed; listed = list(deleted)) {
+    auto commits = commits_of(*listed);
+    if (commits == seen.back()) {
+      last_cut_ = std::move(commits);
+      return source_listing{*std::move(listed)};
+    }
+    seen.push_back(std::move(commits));
+    if (seen.size() == 4)
+      break;
+  }
+  if (!listed)
+    return listed.error();
+  auto cut = find_cut(seen[1], seen[2], seen[3], *this);
+  if (!cut)
+    return source_listing{*std::move(listed), cut.error().detail};
+  for (auto& topic : *listed)
+    for (std::uint32_t number = 0; number < topic.partitions.size(); ++number)
+      if (const auto found = cut->find({topic.id, number}); found != cut->end())
+        topic.partitions[number].commit = found->second.commit;
+  last_cut_ = *std::move(cut);
+  return source_listing{*std::move(listed)};
 }
 
-result<std::vector<source_topic>> cluster_source::topics_with_trash() {
+result<bool> cluster_source::proves_deletions() {
+  const auto nodes = try_ask(cluster_, model::find_nodes_request{});
+  if (!nodes)
+    return nodes.error();
+  return !nodes->empty() && !nodes->front().membership.empty();
+}
+
+result<std::vector<source_topic>> cluster_source::list(trash deleted) {
+  if (deleted == trash::left_out)
+    return source_topics_of(try_ask(cluster_, model::list_topics_request{}));
   try {
     return source_topics_of(cluster_.list_topics_with_trash());
   } catch (const client_error& error) {
@@ -144,9 +179,15 @@ result<state_slice> cluster_source::read_state(const partition_ref& partition,
   return try_ask(cluster_, model::read_state_request{partition, request});
 }
 
-std::string default_backup_name(const std::string& directory) {
+std::string this_host() {
+  std::array<char, 256> name{};
+  ::gethostname(name.data(), name.size() - 1);
+  return name.data();
+}
+
+std::string default_backup_name(const std::string& directory, const std::string& host) {
   constexpr std::size_t name_bytes_max = 128;
-  auto name = "_" + this_host() + absolute_path(directory);
+  auto name = "_" + host + absolute_path(directory);
   std::ranges::replace_if(
       name,
       [](char c) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "actors/rules/backup/catalog.hpp"
-#include "actors/rules/backup/shipping.hpp"
+#include "actors/rules/backup/cut.hpp"
 
 #include <future>
 #include <vector>
@@ -26,6 +26,11 @@ struct source_topic {
   std::string former_name{};                ///< not empty: it is deleted, and in the trash
 };
 
+struct source_listing {
+  std::vector<source_topic> topics;
+  std::string no_cut{}; ///< why their commit positions are no cut; empty: they are one
+};
+
 /// The epochs that the coordinator has recorded for the partitions. Empty for a single node.
 class recorded_epochs {
 public:
@@ -47,11 +52,14 @@ public:
   /// @param cluster outlives this
   explicit cluster_source(client& cluster) : cluster_{cluster} {}
 
+  enum class trash : std::uint8_t { left_out, included };
   /// Every message that was committed before this call is at or before these positions, unless a
   /// leader has just been replaced, or the node has not heard of a new topic. The catalog tells.
-  [[nodiscard]] result<std::vector<source_topic>> topics();
-  /// Likewise, with the deleted topics that are in the trash.
-  [[nodiscard]] result<std::vector<source_topic>> topics_with_trash();
+  /// It calls `read_log`.
+  [[nodiscard]] result<source_listing> topics(trash deleted);
+  /// Whether `unknown_topic` proves a deletion. A node of release 0.2.0 says it of a lost topic
+  /// too.
+  [[nodiscard]] result<bool> proves_deletions();
   /// Needs the coordinator. Read it after `topics`, so that it has their records.
   /// @param epochs replaced on success; may be null
   [[nodiscard]] result<catalog_records> read_catalog(recorded_epochs* epochs = nullptr);
@@ -65,13 +73,18 @@ public:
                                  const state_request& request) override;
 
 private:
+  [[nodiscard]] result<std::vector<source_topic>> list(trash deleted);
+
   client& cluster_;
+  commit_listing last_cut_;
   std::future<result<log_slice>> ahead_;
   std::pair<partition_id, log_position> ahead_of_{};
 };
 
-/// A default for `backup_note::name`: the host's name and the directory's, as a valid name.
-[[nodiscard]] std::string default_backup_name(const std::string& directory);
+[[nodiscard]] std::string this_host();
+/// A default for `backup_note::name`: a host's name and the directory's, as a valid name.
+[[nodiscard]] std::string default_backup_name(const std::string& directory,
+                                              const std::string& host);
 /// `host:/absolute/path`, for `backup_note::location`.
 [[nodiscard]] std::string location_of(const std::string& path);
 

@@ -56,6 +56,8 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
     // Release 0.1.0 ignores this variable, but would refuse the option.
     made.variables.push_back("WAYBILLD_KAFKA_LISTEN=" + loopback(made.kafka_port));
   }
+  if (p.nodes == 1)
+    made.variables.emplace_back("WAYBILLD_COORDINATOR_SINGLE_NODE=true");
   if (!has_setting(with, "coordinator.secret"))
     made.words.push_back("--coordinator.secret-file=" + secret_file_of(p).string());
   for (const auto& setting : with.settings)

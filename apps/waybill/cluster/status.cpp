@@ -6,10 +6,12 @@
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "apps/waybill/group/backlog.hpp"
+#include "apps/waybill/node/partition_moves.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/placement.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 
 namespace waybill::cli::cluster {
@@ -17,6 +19,12 @@ namespace waybill::cli::cluster {
 namespace {
 
 constexpr std::size_t lines_max = 10; ///< of each list, so that all fits one screen
+
+/// They are about one application's consumers or transactions, and the cluster works.
+constexpr std::array<std::string_view, 10> consumer_alarms{
+    "dead-letters-growing",  "group-stuck",   "group-held-back",   "group-expired",
+    "consumer-silent",       "topic-growing", "queue-overflowing", "amqp-letters-waiting",
+    "transaction-undecided", "inbox-holes"};
 
 struct node_alarm {
   std::string node;
@@ -33,10 +41,13 @@ struct findings {
   std::vector<std::string> unheard; ///< nodes that did not tell their alarms
 
   [[nodiscard]] bool is_well() const {
-    const auto is_up = [](const node_load& each) { return each.state() == "up"; };
-    const auto is_notice = [](const node_alarm& each) { return each.alarm.level == "notice"; };
+    const auto is_harmless = [](const node_alarm& each) {
+      return each.alarm.level == "notice" ||
+             std::ranges::count(consumer_alarms, each.alarm.name) > 0;
+    };
     return offline.empty() && waiting.empty() && under_replicated.empty() && unheard.empty() &&
-           std::ranges::all_of(nodes, is_up) && std::ranges::all_of(alarms, is_notice);
+           std::ranges::none_of(nodes, &node_load::is_missed) &&
+           std::ranges::all_of(alarms, is_harmless);
   }
 };
 
@@ -45,7 +56,8 @@ void add_alarms(const context& c, findings& found) {
   for (const auto& each : found.nodes)
     nodes.push_back(each.node);
   for (auto& each : ask_for_alarms(nodes, c))
-    if (!each.why.empty() && (!each.node.clients.empty() || nodes.size() == 1))
+    if (!each.why.empty() && !each.node.is_leaving() &&
+        (!each.node.clients.empty() || nodes.size() == 1))
       found.unheard.push_back(each.node.name);
     else
       for (auto& alarm : each.list.raised)
@@ -126,8 +138,7 @@ std::string findings_text(const findings& found) {
                {"CLIENTS"},
                {"UPTIME", align::right}}};
   for (const auto& each : found.nodes)
-    nodes.add({each.node.name, each.state() == "away" ? "down" : each.state(),
-               grouped(each.leaders), grouped(each.replicas),
+    nodes.add({each.node.name, state_text(each), grouped(each.leaders), grouped(each.replicas),
                each.node.clients.empty() ? "-" : each.node.clients, age_text(each.node.started)});
   std::vector<std::string> waiting, offline, small, alarms;
   for (const auto& [topic, p] : found.waiting)
@@ -165,6 +176,7 @@ void add_status_command(command_spec& group, context& c) {
   auto* command = group.add_subcommand("status", "Show the health of a cluster");
   command->footer("Shows partitions waiting for replicas, the nodes and what they lead, offline "
                   "and under-replicated partitions, and the alarms of all reachable nodes. "
+                  "Alarms about consumers are listed, but do not make the cluster unhealthy. "
                   "--server selects the cluster.\n"
                   "Exit status: 0 healthy; 1 unhealthy, or no node answers.\n"
                   "Example: waybill cluster status");

@@ -7,6 +7,11 @@ namespace waybill::cli {
 
 std::string state_text(const partition_info& p) { return p.waiting ? "not confirming" : p.state; }
 
+std::string state_text(const node_load& load) {
+  return (load.state() == "away" ? "down" : load.state()) +
+         (load.node.is_leaving() ? ", " + load.node.membership : "");
+}
+
 shown_moves::shown_moves(context& c)
     : shown_{c.err,
              [this] { return grouped(done_) + " of " + counted(of_, "partition") + " in place"; }} {

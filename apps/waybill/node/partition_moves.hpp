@@ -2,7 +2,7 @@
 #pragma once
 
 #include "apps/waybill/command.hpp"
-#include "net/admin/moving.hpp"
+#include "net/admin/placement.hpp"
 
 #include <atomic>
 
@@ -11,6 +11,9 @@ namespace waybill::cli {
 /// `leading`, `recovering`, `offline`; `not confirming`: the partition has a leader, and waits for
 /// replicas.
 [[nodiscard]] std::string state_text(const partition_info& p);
+
+/// `up`, `down` or `unreachable`, and `draining` or `removed` if it is.
+[[nodiscard]] std::string state_text(const node_load& load);
 
 /// Shows the progress of moves on a terminal while it lives. A signal ends the waiting.
 class shown_moves {

@@ -19,6 +19,10 @@ status show_plan(context& c, client& depot) {
 
 status rebalance(context& c, const rebalance_request& s) {
   client depot = c.connect();
+  for (const auto& each : depot.list_nodes())
+    if (each.membership == "draining")
+      c.err.note("Node " + each.name + " is draining, and gets no replicas until `waybill node " +
+                 "activate " + each.name + "`.");
   if (s.dry_run)
     return show_plan(c, depot);
   const auto done = admin::rebalance(depot, s.within, shown_moves{c}.hooks());

@@ -2,10 +2,11 @@
 #include "apps/waybill/restore/definitions.hpp"
 
 #include "actors/rules/amqp/records.hpp"
-#include "actors/rules/amqp/sync_marker.hpp"
 #include "actors/rules/kafka/group_state.hpp"
+#include "actors/rules/metadata/replica.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 #include "net/admin/text.hpp"
+#include "net/admin/when.hpp"
 #include "net/client/client.hpp"
 #include "storage/model/trash.hpp"
 
@@ -22,6 +23,7 @@ constexpr const char* expiry_prefix = "restore/deleted/";
 /// everybody.
 constexpr const char* users_begun_key = "security/begun";
 constexpr const char* stored_version = "1\n";
+constexpr std::size_t noted_deletions_max = 10'000;
 /// Far above what a node can be configured to allow.
 constexpr std::uint32_t partitions_of_topic_max = 1'000'000;
 
@@ -58,6 +60,32 @@ record_map amqp_of_present_topics(const definitions& from) {
   return kept;
 }
 
+/// After a takeover, this evidence removes what a standby brings that has stopped earlier. Only the
+/// catalog of cluster version 11 is known to be whole.
+void note_deletions(const store& data, const record_map& before, const definitions& now,
+                    write_set& to) {
+  if (now.cluster_version < cluster_version_0_3)
+    return;
+  const auto id_of = [](const std::string& text) {
+    return amqp::identity_of(amqp::parse_record(text));
+  };
+  const auto count = to.records.size();
+  for (const auto& [key, text] : before) {
+    const auto own_key = key.substr(key.find('/') + 1);
+    const auto later = now.amqp.find(own_key);
+    if (own_key.starts_with(amqp::record_prefix) &&
+        (later == now.amqp.end() || (later->second != text && id_of(later->second) != id_of(text))))
+      to.records.push_back(metadata::replica::inherited_deletion(
+          metadata::object_id{id_of(text).value}, admin::this_moment()));
+  }
+  if (to.records.size() == count)
+    return;
+  auto lines = value_of(data.records(std::string{metadata::replica::store_prefix}));
+  std::ranges::sort(lines, {}, &metadata::stored_lines::value_type::second); // by their time
+  for (std::size_t i = 0; i + noted_deletions_max < lines.size(); ++i)
+    to.records.emplace(to.records.begin(), lines[i].first, std::string{});
+}
+
 /// In the middle of a rename a topic has two records.
 void add_topic(definitions& to, known_topic topic) {
   const auto id = topic.record.id;
@@ -81,7 +109,7 @@ definitions definitions::parse(const record_map& records) {
   for (const auto& [key, text] : records) {
     if (key.starts_with(users_prefix)) {
       found.security.emplace(key, text);
-    } else if (key.starts_with(amqp::record_prefix) && !key.starts_with(amqp::marker_prefix)) {
+    } else if (key.starts_with(amqp::record_prefix) && !key.starts_with(metadata::marker_prefix)) {
       found.amqp.emplace(key, text);
     } else if (key.starts_with(kafka::group_prefix)) {
       found.kafka_groups.emplace(key, text);
@@ -132,6 +160,7 @@ bool definitions::write(store& data) const {
         std::to_string(expires.time_since_epoch().count());
   auto stored = stored_definitions(data);
   write_set changes;
+  note_deletions(data, stored, *this, changes);
   for (const auto& [key, text] : wanted)
     if (const auto there = stored.extract(key); !there || there.mapped() != text)
       changes.records.emplace_back(key, stored_version + text);

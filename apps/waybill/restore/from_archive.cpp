@@ -1,9 +1,11 @@
 // `waybill restore ARCHIVE`: chooses the base and the topics, and writes the directory.
+#include "actors/rules/amqp/records.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 #include "apps/waybill/backup/archive_reader.hpp"
 #include "apps/waybill/backup/archive_upkeep.hpp"
 #include "apps/waybill/backup/archive_writer.hpp"
 #include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/restore/catalog_as_of.hpp"
 #include "apps/waybill/restore/commands.hpp"
 #include "apps/waybill/restore/read_ahead.hpp"
 #include "apps/waybill/restore/report.hpp"
@@ -115,10 +117,39 @@ std::set<topic_id> chosen_topics(const base_index& index, const restore_options&
   return chosen;
 }
 
-/// The catalog that was in force at the time. A topic that it lacks was created before the next
-/// backup, which then also has its queue and bindings.
-definitions catalog_for(base_reader& base, std::set<topic_id> topics,
-                        std::optional<wall_time> until) {
+/// Empty: the archive has none that can be read, or it is the one that is being restored.
+catalog_records latest_catalog(const base_reader& restored, const restore_options& options) {
+  const auto folders = value_of(bases_to_read(options.archive));
+  for (auto each = folders.rbegin(); each != folders.rend(); ++each) {
+    if (!options.until && *each == restored.folder())
+      break;
+    base_reader base{*each};
+    static_cast<void>(base.load()); // the files before a faulty one count
+    if (!base.index().catalogs.empty())
+      if (auto found = base.read_catalog(base.index().catalogs.back()))
+        return *std::move(found);
+  }
+  return {};
+}
+
+/// @param at the last catalog that was read by that time, or else the first
+dated_catalog records_as_of(base_reader& base, std::size_t at, const restore_options& options) {
+  const auto& all = base.index().catalogs;
+  const auto read = [&](std::size_t which) { return value_of(base.read_catalog(all[which])); };
+  dated_catalog found{read(at)};
+  if (options.until && all[at].time > *options.until)
+    found = catalog_as_of(*options.until, {}, found.records);
+  else if (options.until && at + 1 < all.size())
+    found = catalog_as_of(*options.until, std::move(found.records), read(at + 1));
+  remove_revoked_tokens(found.records, latest_catalog(base, options));
+  return found;
+}
+
+/// The definitions that were in force at the time. A topic that they lack comes from another
+/// catalog, with its queue and bindings.
+definitions catalog_for(context& c, base_reader& base, const restore_options& options) {
+  const auto until = options.until;
+  auto topics = chosen_topics(base.index(), options);
   const auto& all = base.index().catalogs;
   if (all.empty())
     refuse_restore(ec::not_found,
@@ -129,18 +160,28 @@ definitions catalog_for(base_reader& base, std::set<topic_id> topics,
   const auto read = [&](std::size_t which) {
     return definitions::parse(value_of(base.read_catalog(all[which])));
   };
-  auto found = read(at);
+  const auto dated = records_as_of(base, at, options);
+  for (const auto& each : dated.doubts)
+    c.err.note(each);
+  auto found = definitions::parse(dated.records);
   std::erase_if(found.topics,
                 [&topics](const auto& each) { return topics.erase(each.first) == 0; });
   const auto take_missing = [&](definitions from) {
-    const auto missing = topics.size();
+    std::set<topic_id> taken;
     for (const auto& [id, each] : from.topics)
       if (topics.erase(id) > 0)
-        found.topics.emplace(id, each);
-    if (topics.size() == missing)
+        taken.insert(found.topics.emplace(id, each).first->first);
+    if (taken.empty())
       return;
-    from.amqp.merge(found.amqp);
-    found.amqp = std::move(from.amqp);
+    std::erase_if(from.amqp, [](const auto& each) { // one of another time may delete messages
+      return std::holds_alternative<amqp::policy_record>(amqp::parse_record(each.second));
+    });
+    for (auto& [key, text] : from.amqp) {
+      const auto record = amqp::parse_record(text);
+      const auto* const queue = std::get_if<amqp::queue_record>(&record);
+      if (!found.amqp.contains(key) || (queue && taken.contains(queue->topic_number)))
+        found.amqp[key] = std::move(text);
+    }
     found.kafka_groups.merge(from.kafka_groups);
     found.cluster_version = std::max(found.cluster_version, from.cluster_version);
   };
@@ -149,6 +190,8 @@ definitions catalog_for(base_reader& base, std::set<topic_id> topics,
   // The backup may have read the catalog of a coordinator that had just lost its records.
   for (auto earlier = at; earlier > 0 && !topics.empty(); --earlier)
     take_missing(read(earlier - 1));
+  if (found.cluster_version < cluster_version_0_2)
+    found.cluster_version = read(at).cluster_version;
   for (auto earlier = at; earlier > 0 && found.cluster_version < cluster_version_0_2; --earlier)
     found.cluster_version = read(earlier - 1).cluster_version;
   for (const auto id : topics) { // it was created after the last catalog was read
@@ -194,8 +237,13 @@ void refuse_gaps(const std::vector<restore_gap>& gaps, const definitions& catalo
 
 /// What the base's claim does not cover.
 std::vector<std::string> exceptions_of(const base_reader& base, const definitions& catalog,
-                                       const restore_options& options) {
+                                       const restore_options& options, const restoration& work) {
   std::vector<std::string> all;
+  if (const auto shortened = work.shortened(); !shortened.empty())
+    all.push_back("The backup ends in the middle of a round, so later entries of " +
+                  counted(shortened.size(), "partition") +
+                  " are left out. --partial restores them, but may lose messages that moved "
+                  "between partitions.");
   for (const auto& [id, each] : catalog.topics)
     if (const auto noticed = base.index().topics.at(id).deleted; noticed != wall_time{})
       all.push_back("Topic " + each.name + " was found deleted at " + told_time(noticed) +
@@ -237,10 +285,11 @@ void require_sound_files(const base_reader& base, const result<void>& outcome) {
 status restore_archive(context& c, const restore_options& options) {
   const auto until = options.until;
   const auto base = until ? base_covering(c, options, *until) : newest_base(c, options);
-  auto catalog = catalog_for(*base, chosen_topics(base->index(), options), until);
+  auto catalog = catalog_for(c, *base, options);
   add_trash(catalog, base->index(), options);
   read_ahead source{*base};
-  restoration work{source, until};
+  restoration work{source, until,
+                   options.is_partial ? restoration::extent::everything : restoration::extent::cut};
   refuse_gaps(value_of(work.plan(catalog.partitions())), catalog, until.value_or(wall_time{}));
   source.is_wanted = [&work](const archive_section& section) { return work.reads(section); };
   transfer_watch transfers;
@@ -278,7 +327,8 @@ status restore_archive(context& c, const restore_options& options) {
     c.err.note("The restored trash has " + counted(in_trash, "deleted topic") +
                ": see `waybill trash list` on the new node.");
   const auto reached = std::min(until.value_or(wall_time::max()), base->index().reached);
-  auto said = describe(into, catalog, reached, transfers, exceptions_of(*base, catalog, options));
+  auto said =
+      describe(into, catalog, reached, transfers, exceptions_of(*base, catalog, options, work));
   said.object["base"] = base->folder().string();
   const auto version = version_for_format(static_cast<std::uint32_t>(into.data().format_version()));
   said.object["cluster_version"] = version;
@@ -289,7 +339,8 @@ status restore_archive(context& c, const restore_options& options) {
       paragraph("Restored " + counted(catalog.topics.size(), "topic") + " into `" + options.into +
                 "`, with cluster version " + std::to_string(version) +
                 ". Start a node on it. A cluster needs an unused coordinator.root: start this "
-                "node before empty ones, and then run `waybill cluster adopt`.");
+                "node before empty ones, and then run `waybill cluster adopt`. Maximum retention "
+                "and the expiry of queues begin five minutes after the node's start.");
   answer(c, said.object, said.text);
   return status::done;
 }

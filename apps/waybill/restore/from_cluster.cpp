@@ -181,8 +181,8 @@ private:
     noted_lag_ = lag();
     noted_diverged_ = diverged_;
     const auto late_after = options_.late_after.value_or(late_after_default);
-    source_.begin_note({options_.name.empty() ? default_backup_name(options_.into) : options_.name,
-                        true, noted_lag_, late_after, location_of(options_.into), diverged_});
+    source_.begin_note(
+        {name_, true, noted_lag_, late_after, location_of(options_.into), diverged_});
     // The source raises its alarm between two notes too, so they come well within the limit.
     note_due_ =
         steady_now() + std::clamp(late_after / 4, note_interval_min, cluster_source::note_interval);
@@ -214,6 +214,9 @@ private:
                     [this](std::size_t bytes) { return advanced(bytes); }}};
   standby_source source_{cluster_};
 
+  const std::string name_ = options_.name.empty()
+                                ? default_backup_name(options_.into, into_.first_host(this_host()))
+                                : options_.name;
   wall_time reached_ = into_.saved_reached(); ///< every earlier message is here
   std::optional<milliseconds> first_complete_;
   milliseconds changed_at_ = steady_now();

@@ -5,16 +5,6 @@
 
 namespace waybill::cli::restoring {
 
-namespace {
-
-/// The same on every standby, and at most 128 characters. Ids are random, so a part suffices.
-std::string name_when_deleted(const known_topic& topic) {
-  return topic.name.substr(0, 96) + ".deleted-" +
-         std::to_string(topic.record.id.value % 1'000'000'000);
-}
-
-} // namespace
-
 result<definitions> follow_source(const definitions& own, definitions source, wall_time now,
                                   const std::function<bool(const known_topic&)>& holds_messages) {
   const bool shares_topic = std::ranges::any_of(
@@ -32,6 +22,7 @@ result<definitions> follow_source(const definitions& own, definitions source, wa
     const auto expires = shares_topic ? now + deleted_topic_retention : wall_time::max();
     source.deleted[id] = is_news ? expires : expiry->second;
     source.topics[id] = {is_news ? name_when_deleted(each) : each.name, each.record};
+    source.topics[id].record.renames += is_news ? 1 : 0; // over a standby that has stopped earlier
   }
   source.security.insert(own.security.begin(), own.security.end()); // a removal leaves a record
   return source;

@@ -13,7 +13,8 @@ namespace {
 
 using outcome_kind = shipping_outcome::kind;
 
-constexpr std::size_t standby_write_bytes = 4u << 20;
+/// A larger round is written in parts, between which the directory is at no cut.
+constexpr std::size_t standby_write_bytes = 32u << 20;
 /// Each takes as much disk space as its partition, while it waits for a checkpoint of the source.
 constexpr std::size_t refetches_max = 4;
 
@@ -61,13 +62,14 @@ void standby::update_marker() {
 
 standby_round standby::follow(standby_source& source, catalog_read catalog) {
   round_ = {};
-  const auto listed = source.topics();
-  if (!listed) {
-    round_.problems.push_back(listed.error().detail);
-    if (!retry_can_help(listed.error().code))
-      round_.refusal = listed.error();
+  const auto listing = source.topics();
+  if (!listing) {
+    round_.problems.push_back(listing.error().detail);
+    if (!retry_can_help(listing.error().code))
+      round_.refusal = listing.error();
     return round_;
   }
+  const auto* const listed = &listing->topics;
   std::set<topic_id> served;
   for (const auto& each : *listed)
     served.insert(each.id);
@@ -80,12 +82,7 @@ standby_round standby::follow(standby_source& source, catalog_read catalog) {
   for (const auto& [id, each] : own_.topics)
     if (is_live(id) && !served.contains(id))
       round_.problems.push_back("the source does not serve topic " + each.name);
-  for (const auto& each : *listed)
-    follow_topic(source, each);
-  if (const auto written = flush(); !written && written.error().code == ec::disk_full)
-    round_.problems.push_back(written.error().detail);
-  else
-    require(written);
+  follow_logs(source, *listing);
   if (into_.marked() == target::marker::first_pass && round_.problems.empty() && is_catalog_fresh_)
     into_.mark(target::marker::none);
   return round_;
@@ -166,6 +163,50 @@ void standby::take_catalog(definitions next) {
 
 // ---- Logs ---------------------------------------------------------------------------------------
 
+void standby::add_unread(partition_id which, const std::string& why) {
+  round_.problems.push_back(own_.name_of(which) + ": " + why);
+  const auto* const state = into_.builder().state(which);
+  follow_verdict(unread_.judge(which, state ? state->at().index : log_index{}, steady_now()));
+}
+
+void standby::follow_verdict(cut_timeouts::verdict verdict) {
+  if (verdict == cut_timeouts::verdict::awaited && into_.is_at_cut())
+    lacks_partition_ = true;
+  else if (verdict != cut_timeouts::verdict::is_new)
+    is_ahead_ = true;
+}
+
+/// A source usually fails in the middle of a round. What that round has read is then dropped.
+void standby::follow_logs(standby_source& source, const source_listing& listed) {
+  lacks_partition_ = is_ahead_ = false;
+  if (listed.no_cut.empty()) {
+    unread_.was_read({});
+  } else {
+    round_.problems.push_back(listed.no_cut);
+    follow_verdict(unread_.judge({}, log_index{1}, steady_now()));
+  }
+  for (const auto& topic : listed.topics)
+    for (std::uint32_t number = 0; is_live(topic.id) && number < topic.partitions.size(); ++number)
+      if (const auto& why = topic.partitions[number].unavailable; !why.empty())
+        add_unread({topic.id, number}, why);
+  if (lacks_partition_)
+    return;
+  for (const auto& each : listed.topics)
+    follow_topic(source, each);
+  if (lacks_partition_ && into_.is_at_cut()) {
+    unwritten_.clear();
+    unwritten_bytes_ = 0;
+    return;
+  }
+  auto written = is_ahead_ ? flush() : write_entries();
+  if (written && !is_ahead_ && round_.problems.empty())
+    into_.set_at_cut(true);
+  if (!written && written.error().code == ec::disk_full)
+    round_.problems.push_back(written.error().detail);
+  else
+    require(written);
+}
+
 void standby::follow_topic(standby_source& source, const source_topic& topic) {
   if (!is_live(topic.id))
     return round_.problems.push_back("the record of topic " + topic.name + " was not read yet");
@@ -173,15 +214,22 @@ void standby::follow_topic(standby_source& source, const source_topic& topic) {
       std::min<std::size_t>(topic.partitions.size(), own_.topics.at(topic.id).record.partitions);
   for (std::uint32_t number = 0; number < count; ++number) {
     const auto& [commit, unavailable, uncommitted] = topic.partitions[number];
-    shipping_outcome outcome{outcome_kind::incomplete, unavailable};
+    const partition_id id{topic.id, number};
+    if (!unavailable.empty())
+      continue;
+    shipping_outcome outcome{outcome_kind::incomplete};
     try {
-      if (unavailable.empty())
-        outcome = follow_partition(source, {{topic.name, {topic.id, number}}, commit});
+      outcome = follow_partition(source, {{topic.name, id}, commit, false, true});
     } catch (const client_error& e) {
       if (ends_round(e))
         throw;
       outcome.detail = e.what();
     }
+    if (outcome.what == outcome_kind::incomplete) {
+      add_unread(id, outcome.detail);
+      continue;
+    }
+    unread_.was_read(id);
     if (outcome.what == outcome_kind::complete && !uncommitted.empty())
       outcome = {outcome_kind::incomplete, uncommitted};
     if (outcome.what == outcome_kind::complete &&
@@ -219,6 +267,7 @@ shipping_outcome standby::fetch_again(standby_source& source, const shipping_goa
   const auto id = goal.partition.id;
   if (!refetches_.contains(id) && refetches_.size() >= refetches_max)
     return waits_for_refetch();
+  into_.set_at_cut(false);
   const auto& topic = own_.topics.at(id.topic);
   const archived_topic described{topic.name, topic.record.partitions, topic.record.created};
   const auto each = refetches_.try_emplace(id, into_, id, described, on_.progress).first;
@@ -236,6 +285,7 @@ shipping_outcome standby::fetch_again(standby_source& source, const shipping_goa
   if (outcome.what != outcome_kind::complete)
     return outcome;
   round_.has_changed = true;
+  is_ahead_ = is_ahead_ || into_.open(id).at().index > goal.commit.index;
   // It may have been fetched for an earlier round.
   if (into_.open(id).at().index < goal.commit.index)
     return {outcome_kind::incomplete, "has just been replaced"};
@@ -265,6 +315,14 @@ result<void> standby::put_letters(partition_id, const shared_bytes&) { return ne
 result<void> standby::finish_state(partition_id, const log_point&) { return needs_refetch(); }
 
 result<void> standby::flush() {
+  if (!unwritten_.empty())
+    into_.set_at_cut(false);
+  return write_entries();
+}
+
+/// In the order of their stamps, so that what a power cut leaves of the write is a cut too.
+result<void> standby::write_entries() {
+  std::ranges::stable_sort(unwritten_, {}, &entry::stamped);
   unwritten_bytes_ = 0;
   auto written = into_.builder().append(std::exchange(unwritten_, {}));
   if (written || written.error().code == ec::disk_full)

@@ -1,6 +1,7 @@
 // Keeps a data directory up to date with a running cluster, one round over all partitions at a
 // time. Between any two writes, each replica is a prefix of its source's log, or the directory is
-// marked. Source: docs/internals/archive.md.
+// marked. A round goes from one cut to the next in one write, unless it is too large. Source:
+// docs/internals/archive.md.
 #pragma once
 
 #include "apps/waybill/restore/definitions.hpp"
@@ -53,7 +54,12 @@ private:
   [[nodiscard]] shipping_outcome follow_partition(standby_source& source,
                                                   const shipping_goal& goal);
   [[nodiscard]] shipping_outcome fetch_again(standby_source& source, const shipping_goal& goal);
+  void add_unread(partition_id which, const std::string& why);
+  void follow_verdict(cut_timeouts::verdict verdict);
+  void follow_logs(standby_source& source, const source_listing& listed);
+  /// For entries that may go beyond a cut.
   [[nodiscard]] result<void> flush();
+  [[nodiscard]] result<void> write_entries();
   void update_marker();
 
   target& into_;
@@ -67,6 +73,8 @@ private:
   std::size_t unwritten_bytes_ = 0;
   log_index shipped_{}; ///< the end of the partition that is being read, `unwritten_` included
   bool has_met_gap_ = false;
+  cut_timeouts unread_;
+  bool lacks_partition_ = false, is_ahead_ = false; ///< of this round's cut
 };
 
 } // namespace waybill::cli::restoring

@@ -36,8 +36,8 @@ bool standby_source::call(std::function<void()> request) {
   return true;
 }
 
-result<std::vector<source_topic>> standby_source::topics() {
-  if (!call([this] { topics_.emplace(cluster_.topics()); }))
+result<source_listing> standby_source::topics() {
+  if (!call([this] { topics_.emplace(cluster_.topics(cluster_source::trash::left_out)); }))
     return interrupted_call();
   return *std::exchange(topics_, std::nullopt);
 }

@@ -16,7 +16,7 @@ public:
   /// @param cluster outlives this
   explicit standby_source(client& cluster) : cluster_{cluster} {}
 
-  [[nodiscard]] result<std::vector<source_topic>> topics();
+  [[nodiscard]] result<source_listing> topics();
   result<log_slice> read_log(const partition_ref& partition, const log_position& after) override;
   result<state_slice> read_state(const partition_ref& partition,
                                  const state_request& request) override;
@@ -48,7 +48,7 @@ private:
   cluster_source cluster_;
   catalog_call last_catalog_;
   // Each answer belongs to its call's thread until that call has ended.
-  std::optional<result<std::vector<source_topic>>> topics_;
+  std::optional<result<source_listing>> topics_;
   std::optional<result<log_slice>> log_;
   std::optional<result<state_slice>> state_;
   std::optional<result<catalog_records>> catalog_;

@@ -5,6 +5,8 @@
 #include "net/client/client.hpp"
 #include "net/client/replace_file.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <sys/file.h>
 
 #include <array>
@@ -30,6 +32,10 @@ constexpr std::array<std::string_view, 4> marker_texts{
 constexpr const char* origin_key = "restore/begun";
 /// In the store: milliseconds since 1970, after a line with the record's version.
 constexpr const char* reached_key = "restore/reached";
+/// In the store: a standby has written a part of a round.
+constexpr const char* between_cuts_key = "restore/between-cuts";
+/// In the store: the host on which a standby has first run, after a line with the record's version.
+constexpr const char* host_key = "restore/host";
 /// In the store: every node writes this record when it starts.
 constexpr const char* node_key = "cluster-version";
 
@@ -128,6 +134,7 @@ target::target(fs::path directory, writer who, const limits& bounds,
   if (marker_ == marker::restoring || marker_ == marker::first_pass)
     require(data_->write({{}, {{origin_key, "1\n{}"}}, {}}));
   check_unused_by_node();
+  is_at_cut_ = !value_of(data_->record(between_cuts_key));
   builder_.emplace(*data_, bounds, draw_replica_id, std::move(observer));
 }
 
@@ -194,6 +201,21 @@ void target::save_reached(wall_time reached) {
     return;
   const auto line = "1\n" + std::to_string(reached.time_since_epoch().count());
   require(data_->write({{}, {{reached_key, line}}, {}}));
+}
+
+std::string target::first_host(const std::string& own) {
+  const auto line = value_of(data_->record(host_key)).value_or("");
+  if (const auto host = nlohmann::json::parse(line.substr(line.find('\n') + 1), nullptr, false);
+      host.is_string())
+    return host.get<std::string>();
+  if (data_->has_room_for_records(0))
+    require(data_->write({{}, {{host_key, "1\n" + nlohmann::json(own).dump()}}, {}}));
+  return own;
+}
+
+void target::set_at_cut(bool is_at_cut) {
+  if (std::exchange(is_at_cut_, is_at_cut) != is_at_cut && data_->has_room_for_records(0))
+    require(data_->write({{}, {{between_cuts_key, is_at_cut ? "" : "1\n{}"}}, {}}));
 }
 
 const replicated_state& target::open(partition_id partition) {

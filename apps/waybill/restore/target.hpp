@@ -41,6 +41,13 @@ public:
   [[nodiscard]] wall_time saved_reached() const;
   /// Does nothing on a nearly full disk. @pre the entries up to that time are written
   void save_reached(wall_time reached);
+  /// The host that has first asked: in a container, each run has another.
+  [[nodiscard]] std::string first_host(const std::string& own);
+
+  /// False: a message that moved between partitions may be in neither.
+  [[nodiscard]] bool is_at_cut() const { return is_at_cut_; }
+  /// Durable on return, unless the disk is nearly full.
+  void set_at_cut(bool is_at_cut);
 
   /// Opens the partition in the builder, and creates an empty replica if there is none.
   const replicated_state& open(partition_id partition);
@@ -56,6 +63,7 @@ private:
   std::filesystem::path directory_;
   std::unique_ptr<directory_lock> lock_;
   marker marker_ = marker::none;
+  bool is_at_cut_ = true;
   std::unique_ptr<store> data_;
   std::optional<replica_builder> builder_;
 };

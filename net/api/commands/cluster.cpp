@@ -69,6 +69,20 @@ reply drain_node(jobs& work, const call& c) {
   });
 }
 
+reply remove_node(jobs& work, const call& c) {
+  c.by()->require({need::kind::administer});
+  admin::drain_wish options{c.name("node")};
+  c.read(admin::drain_arguments(options));
+  admin::check_removable(c.depot(), options);
+  const auto moves = admin::moves_off(c.depot(), options);
+  return work.start(c, {"drain", options.node, false, moves.size()},
+                    [options](job& j, admin_api& cluster) {
+                      return admin::remove_node(cluster, options, hooks_of(j));
+                    });
+}
+
+reply activate_node(call& c) { return admin::activate_node(c.depot(), c.name("node")); }
+
 reply rebalance(jobs& work, const call& c) {
   const bool dry = is_dry(c);
   c.by()->require({dry ? need::kind::oversee : need::kind::administer});
@@ -147,6 +161,8 @@ endpoints cluster_endpoints(jobs& work) {
           {"movePartition", lane::asking, with_jobs(move_partition)},
           {"forceLeader", lane::asking, force_leader},
           {"drainNode", lane::asking, with_jobs(drain_node)},
+          {"removeNode", lane::asking, with_jobs(remove_node)},
+          {"activateNode", lane::asking, activate_node},
           {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
           {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
           {"finalizeCluster", lane::asking, with_jobs(finalize_cluster), effect::looks},

@@ -255,6 +255,12 @@ void add_cluster_operations(operation_table& table) {
       .with_notes("The summary is NodeDrained.")
       .with_body(admin::drain_arguments(drain))
       .returns_job();
+  table.add("POST /v1/nodes/{node}/remove", "removeNode", "Drain a node, and then forget it")
+      .with_notes("The job's kind is `drain`, and its summary is NodeDrained.")
+      .with_body(admin::drain_arguments(drain))
+      .returns_job();
+  table.add("POST /v1/nodes/{node}/activate", "activateNode", "Cancel a node's drain or removal")
+      .returns("NodeActivated");
   table.add("PUT /v1/nodes/{node}/ban", "banNode", "Ban a node whose key is compromised")
       .returns("NodeStanding");
   table.add("DELETE /v1/nodes/{node}/ban", "unbanNode", "Lift the ban on a node")

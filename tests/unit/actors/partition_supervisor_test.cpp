@@ -4,6 +4,7 @@
 #include "actors/coordination/cluster_records.hpp"
 #include "actors/coordination/embedded_coordinator.hpp"
 #include "actors/coordination/known_topics.hpp"
+#include "actors/metadata/metadata_actor.hpp"
 #include "actors/node/alarm_desk.hpp"
 #include "actors/node/storage_reader.hpp"
 #include "actors/node/storage_writer.hpp"
@@ -39,12 +40,18 @@ struct scene {
     system.registry().put(role::coordinator, spawn_embedded_coordinator(system, node));
   }
   ~scene() {
-    for (const auto each :
-         {role::coordinator, role::storage_reader, role::storage_writer, role::alarm_desk}) {
+    for (const auto each : {role::metadata, role::coordinator, role::storage_reader,
+                            role::storage_writer, role::alarm_desk}) {
       caf::anon_send_exit(caf::actor_cast<caf::actor>(system.registry().get(each)),
                           caf::exit_reason::user_shutdown);
       system.registry().erase(each);
     }
+  }
+
+  /// With the metadata actor, which must know whether the node is clustered.
+  partition_supervisor_actor start_supervisor() {
+    system.registry().put(role::metadata, spawn_metadata_actor(system, node));
+    return spawn_partition_supervisor(system, node);
   }
 
   std::shared_ptr<store> open_store() {
@@ -210,7 +217,7 @@ TEST_CASE("how many partitions each node leads is known without a look at all of
 TEST_CASE("partitions lead also while their supervisor has not got its role yet") {
   scene s;
   caf::scoped_actor asker{s.system};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   asker->request(supervisor, patience, atom::open_v)
       .receive([](done) {}, [](const caf::error& e) { FAIL(to_failure(e).detail); });
   asker
@@ -233,7 +240,7 @@ TEST_CASE(
   const partition_id stranger{topic_id{77}, 0};
   scene s{{stranger}};
   caf::scoped_actor asker{s.system};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   asker->request(supervisor, patience, atom::open_v)
       .receive([](done) {}, [](const caf::error& e) { FAIL(to_failure(e).detail); });
   asker->request(supervisor, patience, atom::list_v)
@@ -263,7 +270,7 @@ TEST_CASE("a member claims for a silent leader also with a replica that is no me
           s.coordinator, patience, atom::announce_v, node_key("node-2"),
           to_text(node_record{.process = leader.process, .actors = {}, .clients = {}, .rack = {}}))
       .receive([](done) {}, s.fail);
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   s.has_followed(supervisor);
@@ -282,7 +289,7 @@ TEST_CASE("people are told which nodes to start when nobody can lead a partition
   const member_record second{"node-3", copy_id{9}, process_id{3}};
   replica_scene s{milliseconds{100}, first, {first, second}, {"node-2", "node-3", "node-1"}};
   s.announce({"node-1"});
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.opens(supervisor, 1);
   const auto desk = find_role<alarm_desk_actor>(s.system, role::alarm_desk);
@@ -306,7 +313,7 @@ TEST_CASE("a node counts its copies by whether they have a leader") {
   const member_record here{"node-1", copy_id{7}, process_id{9}};
   const member_record leader{"node-2", copy_id{8}, process_id{2}};
   replica_scene s{milliseconds{patience}, leader, {leader, here}, {"node-2", "node-1"}};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   const auto& figures = *s.node->figures;
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
@@ -326,7 +333,7 @@ TEST_CASE("a node that connects anew is known to lead, also when its old line en
   const member_record here{"node-1", copy_id{7}, process_id{9}};
   const member_record leader{"node-2", copy_id{8}, process_id{2}};
   replica_scene s{milliseconds{patience}, leader, {leader, here}, {"node-2", "node-1"}};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   const auto& figures = *s.node->figures;
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
@@ -351,7 +358,7 @@ TEST_CASE("a leader that was started again claims only if no member has more tha
   const auto member =
       s.system.spawn(member_node, caf::actor{s.asker}, other,
                      has_more ? log_position{log_index{100}, epoch{5}, {}} : log_position{});
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   if (comes_late)
@@ -381,7 +388,7 @@ TEST_CASE("a member asks the others first when the record may be back from a bac
   const member_record third{"node-3", copy_id{9}, process_id{3}};
   const bool has_more = GENERATE(true, false);
   replica_scene s{milliseconds{200}, leader, {leader, here, third}, {"node-2", "node-1", "node-3"}};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   s.has_followed(supervisor);
@@ -412,7 +419,7 @@ TEST_CASE("a member leads although it lost the coordinator together with its lea
   const member_record leader{"node-2", copy_id{8}, process_id{2}};
   const member_record third{"node-3", copy_id{9}, process_id{3}}; // catches up, and is no member
   replica_scene s{milliseconds{200}, leader, {leader, here}, {"node-2", "node-1", "node-3"}};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   s.has_followed(supervisor);
@@ -436,7 +443,7 @@ TEST_CASE("a topic's replicas become as many as are asked for, and never fewer t
   const member_record leader{"node-2", copy_id{8}, process_id{2}};
   replica_scene s{milliseconds{patience}, leader, {leader, here}, {"node-2", "node-1"}};
   s.announce({"node-1", "node-2", "node-3"});
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.opens(supervisor, 3);
   const auto ask_for = [&](std::uint32_t replicas) {
@@ -466,7 +473,7 @@ TEST_CASE("a topic of before that loses a replica remembers how many it had") {
   const member_record leader{"node-2", copy_id{8}, process_id{2}};
   replica_scene s{milliseconds{patience}, leader, {leader, here}, {"node-2", "node-1", "node-3"}};
   s.announce({"node-1", "node-2", "node-3"});
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.opens(supervisor, 3);
   REQUIRE(parse_topic_record(s.await(topic_key("orders")))->replicas == 0);
@@ -486,7 +493,7 @@ TEST_CASE("a topic is made while a node is away, which gets its replicas when it
                   is_awaited ? std::vector<std::string>{"node-2", "node-1", "node-3"}
                              : std::vector<std::string>{"node-2", "node-1"}};
   s.announce({"node-1", "node-2"});
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.opens(supervisor, 2);
   s.has_followed(supervisor); // it has read who has replicas
@@ -510,7 +517,7 @@ TEST_CASE("a topic is made while a node is away, which gets its replicas when it
 TEST_CASE("what the coordinator has lost is written back by who leads it, in a later epoch") {
   const member_record here{"node-1", copy_id{7}, process_id{9}};
   replica_scene s{milliseconds{1'000}, here, {here}, {"node-1"}, 1};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   const auto before = s.after_claim();
@@ -529,7 +536,7 @@ TEST_CASE("what the coordinator has lost is written back by who leads it, in a l
 TEST_CASE("a copy ends whose topic was deleted, though its node has heard of nothing but the end") {
   const member_record here{"node-1", copy_id{7}, process_id{9}};
   replica_scene s{milliseconds{1'000}, here, {here}, {"node-1"}, 1};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   (void)s.after_claim();
@@ -546,7 +553,7 @@ TEST_CASE("a copy ends whose topic was deleted, though its node has heard of not
 TEST_CASE("only the record of a deletion tells a courier that its target is deleted") {
   const member_record here{"node-1", copy_id{7}, process_id{9}};
   replica_scene s{milliseconds{1'000}, here, {here}, {"node-1"}, 1};
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   const auto outcome_for = [&](topic_id id) {
@@ -571,7 +578,7 @@ TEST_CASE("a node finishes a move to the trash that another has left unfinished"
   record.next_name = in_trash;
   s.lose(topic_key("orders"));
   s.write(topic_key("orders"), to_text(record));
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   const auto end = std::chrono::steady_clock::now() + patience;
   while (s.read(topic_key("orders")).version != 0 && std::chrono::steady_clock::now() < end)
@@ -590,7 +597,7 @@ TEST_CASE("a member does not claim by a record that is older than its promise, u
   const auto writer = find_role<storage_writer_actor>(s.system, role::storage_writer);
   s.asker->request(writer, patience, atom::promise_v, s.orders, epoch{9})
       .receive([](const recovered_ptr&) {}, s.fail);
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   stray_copies strays;
@@ -628,7 +635,7 @@ TEST_CASE("a copy that others have replaced ends, unless they may lack what it h
   const auto writer = find_role<storage_writer_actor>(s.system, role::storage_writer);
   s.asker->request(writer, patience, atom::promise_v, s.orders, epoch{is_old ? 9u : 5u})
       .receive([](const recovered_ptr&) {}, s.fail);
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   if (!is_old && !is_forced) {
@@ -659,7 +666,7 @@ TEST_CASE("what another node remembers as deleted is not taken in again: its cop
               return stray_copies{{}, {text}};
             }};
   });
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   s.asker->send(
@@ -693,7 +700,7 @@ TEST_CASE(
       .receive([](done) {}, s.fail);
   s.lose(partition_key(s.orders));
   s.lose(topic_key("orders"));
-  const auto supervisor = spawn_partition_supervisor(s.system, s.node);
+  const auto supervisor = s.start_supervisor();
   const scope_of supervisor_lives{supervisor};
   s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
   std::uint64_t shown = 0;

@@ -67,6 +67,7 @@ struct supervisor_stage : stage {
     for (const auto& each : {here, there})
       coordinator.records[node_key(each.node)] = {1,
                                                   to_text(node_record{each.process, {}, {}, {}})};
+    system.registry().put(role::metadata, coordinator.handle);
     supervisor = keep(spawn_partition_supervisor(system, node));
     hear(peer_state::up);
     send(other.handle, atom::open_v, caf::actor_cast<peer_actor>(supervisor));

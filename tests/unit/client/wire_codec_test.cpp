@@ -108,6 +108,7 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &node_stats_request::call,
                                  &finalize_request::call,
                                  &move_partition_request::call,
+                                 &set_membership_request::call,
                                  &force_leader_request::call,
                                  &adopt_request::call,
                                  &alarms_request::call,

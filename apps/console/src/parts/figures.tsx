@@ -247,7 +247,10 @@ export const NodeLink = ({ node }: { node: string }) => <a href={linkTo("node", 
 const nodeStates = { up: "not responding", away: "down", unreachable: "unreachable" };
 
 export function NodeState({ row }: { row: Schema["NodeRow"] }) {
-  if (row.state === "up" && !row.silent_since) return <State tone="good">up</State>;
+  const isLeaving = row.membership === "draining" || row.membership === "removed";
+  const isUp = row.state === "up" && !row.silent_since;
+  if (isLeaving && (isUp || row.replicas === 0)) return <State tone="warning">{row.membership}</State>;
+  if (isUp) return <State tone="good">up</State>;
   return (
     <State tone="bad">
       {nodeStates[row.state]}{" "}

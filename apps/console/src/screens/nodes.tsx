@@ -168,10 +168,25 @@ export function Node({ node }: Names) {
   const known = useNodes();
   const row = known.data?.items.find((each) => each.node === node);
   const drain = () => send("post", "/v1/nodes/{node}/drain", { node }, {}).then(showJob);
+  const remove = () => send("post", "/v1/nodes/{node}/remove", { node }, {}).then(showJob);
+  const activate = () => send("post", "/v1/nodes/{node}/activate", { node });
+  const denied = whyNot("administer");
   const actions = session.value?.clustered && row && (
-    <Action label="Drain" title={`Drain node ${node}`} verb="Drain" whyNot={whyNot("administer")} run={drain}>
-      <p>Its replicas move to the other nodes, so that it can be removed. A restart needs no drain.</p>
-    </Action>
+    <>
+      <Action label="Drain" title={`Drain node ${node}`} verb="Drain" whyNot={denied} run={drain}>
+        <p>Its replicas move to the other nodes, so that it can be removed. A restart needs no drain.</p>
+      </Action>
+      {row.membership !== "removed" && (
+        <Action label="Remove" title={`Remove node ${node}`} verb="Remove" whyNot={denied} run={remove}>
+          <p>Its replicas move to the other nodes. Then the cluster forgets it, and you can shut it down.</p>
+        </Action>
+      )}
+      {(row.membership === "draining" || row.membership === "removed") && (
+        <Action label="Activate" title={`Activate node ${node}`} verb="Activate" whyNot={denied} run={activate}>
+          <p>It can get replicas again. A rebalance gives it its share.</p>
+        </Action>
+      )}
+    </>
   );
   return (
     <Screen title={`Node ${node}`} within={[["Nodes", linkTo("nodes")]]} actions={actions}>

@@ -1,5 +1,6 @@
-// Nodes with their replicas of the AMQP records, and a coordinator that loses its data.
-#include "actors/rules/amqp/topology_sync.hpp"
+// Single histories of the metadata replica, mostly with AMQP's records.
+#include "actors/rules/amqp/records.hpp"
+#include "metadata_world.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -11,106 +12,57 @@ using namespace waybill::amqp;
 namespace {
 
 constexpr entity_id events_id{100}, jobs_id{200};
-constexpr milliseconds round_timeout{12'000}, long_time = std::chrono::hours{24};
+constexpr milliseconds round_timeout = simulation::metadata_world::round_timeout,
+                       long_time = std::chrono::hours{24};
+
+using coordinator_records = simulation::metadata_world::records;
 
 /// Every node hears of a write at once.
-class modelled_cluster {
+class modelled_cluster : public simulation::metadata_world {
 public:
   static constexpr std::size_t size = 3;
 
-  modelled_cluster() {
+  modelled_cluster() : metadata_world{metadata::all_rows()} {
     for (std::size_t node = 0; node < size; ++node)
-      start(node);
+      start(add_node());
     add_exchange(events_id);
     put(queue_key("/", "jobs"),
         to_text(queue_record{.name = "jobs", .id = jobs_id, .stage = queue_stage::ready}));
     run();
   }
 
-  void start(std::size_t node) {
-    nodes_.at(node).emplace(std::to_string(node),
-                            stored_lines{disks_.at(node).begin(), disks_.at(node).end()},
-                            round_timeout);
-    list_for(*nodes_.at(node));
-  }
-  void wipe(std::size_t node) {
-    stop(node);
-    disks_.at(node).clear();
-  }
-  void stop(std::size_t node) { nodes_.at(node).reset(); }
-  [[nodiscard]] bool runs(std::size_t node) const { return nodes_.at(node).has_value(); }
-  [[nodiscard]] topology_sync& at(std::size_t node) { return nodes_.at(node).value(); }
-
-  [[nodiscard]] const coordinator_records& backup() const { return records_; }
+  [[nodiscard]] const coordinator_records& backup() const { return coordinator(); }
   void restore(coordinator_records from) {
-    records_ = std::move(from);
-    for (auto& each : nodes_)
-      if (each)
-        list_for(*each);
+    metadata_world::restore(std::move(from));
+    for (std::size_t node = 0; node < size; ++node)
+      if (runs(node))
+        connect(node);
   }
-
   void put(const std::string& key, const std::string& text) {
-    const auto now = records_[key] = {text.empty() ? 0 : records_[key].version + 1, text};
-    if (text.empty())
-      records_.erase(key);
-    for (auto& each : nodes_)
-      if (each)
-        each->take(key, now);
+    metadata_world::put(key, text);
+    for (std::size_t node = 0; node < size; ++node)
+      if (is_connected(node))
+        flush(node);
   }
   void add_exchange(entity_id id) {
     put(exchange_key("/", "events"), to_text(exchange_record{"events", id, "direct"}));
   }
   /// @param has_id false: as the previous release binds
   void bind(const std::string& key, bool has_id = true) {
-    now_.wall += milliseconds{1};
     const binding_record made{
-        events_id, jobs_id, key, {}, has_id ? binding_id(now_.wall, {}) : entity_id{}};
+        events_id, jobs_id, key, {}, has_id ? binding_id(clock_of(0), {}) : entity_id{}};
     put(key_of(made), to_text(made));
   }
   void unbind(const std::string& key) { put(key_of({events_id, jobs_id, key}), {}); }
   [[nodiscard]] bool is_bound(const std::string& key, entity_id source = events_id) const {
-    return records_.contains(key_of({source, jobs_id, key}));
+    return coordinator().contains(key_of({source, jobs_id, key}));
   }
 
-  void step(std::size_t node) {
-    auto& sync = at(node);
-    now_ = {now_.steady + milliseconds{1}, now_.wall + milliseconds{1}};
-    sync.begin_step();
-    for (const auto& each : sync.decide(now_)) {
-      const auto there = records_.find(each.key);
-      if (each.over != (there == records_.end() ? 0 : there->second.version))
-        return;
-      put(each.key, each.text);
-    }
-    sync.end_step();
-    for (const auto& [key, line] : sync.replica().take_unstored(SIZE_MAX))
-      if (line.empty())
-        disks_.at(node).erase(key);
-      else
-        disks_.at(node)[key] = line;
-  }
-  void run() {
-    for (std::size_t turn = 0; turn < 8 * size; ++turn)
-      if (runs(turn % size))
-        step(turn % size);
-  }
   void wait(milliseconds duration) {
     run();
-    now_ = {now_.steady + duration, now_.wall + duration};
+    pass(duration);
     run();
   }
-
-private:
-  void list_for(topology_sync& node) const {
-    node.begin_listing();
-    for (const auto& [key, each] : records_)
-      node.take(key, each);
-  }
-
-  coordinator_records records_;
-  std::array<std::optional<topology_sync>, size> nodes_;
-  std::array<std::map<std::string, std::string>, size> disks_;
-  sync_time now_{{}, wall_time{std::chrono::days{20'000}}};
 };
 
 } // namespace
@@ -125,11 +77,11 @@ TEST_CASE("no node routes by a coordinator that has lost records, until most nod
   all.restore({});
   all.start(2);
   all.wait(long_time);
-  CHECK((all.at(2).is_recovering() && all.at(2).take_trusted().empty()));
+  CHECK((all.at(2).status().is_recovering && all.seen_by(2, exchange_key("/", "events")).empty()));
   CHECK(all.at(2).awaited() == std::vector<std::string>{"0", "1"});
   all.start(0);
   all.run();
-  CHECK((all.is_bound("k") && all.at(2).is_in_step() && !all.at(2).is_recovering()));
+  CHECK((all.is_bound("k") && all.at(2).status().is_in_step && !all.at(2).status().is_recovering));
 }
 
 TEST_CASE("a single node's records reach only a coordinator that does not know the node") {
@@ -143,10 +95,10 @@ TEST_CASE("a single node's records reach only a coordinator that does not know t
   all.start(0);
   all.run();
   all.start(1);
-  all.at(1).replica().inherit({{"coordinator/" + key_of(binding), "7\n" + to_text(binding)}});
+  all.at(1).records().inherit({{"coordinator/" + key_of(binding), "7\n" + to_text(binding)}});
   all.run();
   CHECK(all.is_bound("k") == is_new_cluster);
-  CHECK((all.at(0).is_in_step() && all.at(1).is_in_step()));
+  CHECK((all.at(0).status().is_in_step && all.at(1).status().is_in_step));
 }
 
 TEST_CASE("a node whose replica is older than the backup knows that it has heard of nobody") {
@@ -155,12 +107,12 @@ TEST_CASE("a node whose replica is older than the backup knows that it has heard
     all.stop(node);
   all.start(2);
   all.run();
-  CHECK(all.at(2).is_alone());
+  CHECK(all.at(2).status().is_alone);
   all.wait(long_time); // no time tells it what the others know
-  CHECK(all.at(2).is_alone());
+  CHECK(all.at(2).status().is_alone);
   all.start(0);
   all.run();
-  CHECK_FALSE(all.at(2).is_alone());
+  CHECK_FALSE(all.at(2).status().is_alone);
 }
 
 TEST_CASE("a node that comes after the recovery brings back nothing that was deleted since") {
@@ -174,7 +126,7 @@ TEST_CASE("a node that comes after the recovery brings back nothing that was del
   all.unbind("k");
   all.start(2);
   all.run();
-  CHECK((all.at(2).is_in_step() && !all.is_bound("k")));
+  CHECK((all.at(2).status().is_in_step && !all.is_bound("k")));
 }
 
 TEST_CASE("no node routes by a backup before what was deleted since is removed from it") {
@@ -192,11 +144,11 @@ TEST_CASE("no node routes by a backup before what was deleted since is removed f
     for (int turn = 0; turn < 60; ++turn) {
       const auto node = random() % modelled_cluster::size;
       all.step(node);
-      REQUIRE_FALSE((all.at(node).is_in_step() && all.is_bound("k")));
+      REQUIRE_FALSE((all.at(node).status().is_in_step && all.is_bound("k")));
     }
     all.run();
     for (std::size_t node = 0; node < modelled_cluster::size; ++node)
-      REQUIRE(all.at(node).is_in_step());
+      REQUIRE(all.at(node).status().is_in_step);
   }
 }
 
@@ -264,4 +216,73 @@ TEST_CASE("after any history and any backup the bindings are those that clients 
     for (std::size_t which = 0; which < bound.size(); ++which)
       REQUIRE(all.is_bound(std::to_string(which)) == bound.at(which));
   }
+}
+
+TEST_CASE("what a standby has seen deleted is not brought back by one that stopped earlier") {
+  modelled_cluster all;
+  const binding_record kept{events_id, jobs_id, "kept", {}, entity_id{7}};
+  const binding_record deleted{events_id, jobs_id, "deleted", {}, entity_id{8}};
+  const auto line = [](const binding_record& of) {
+    return std::pair{"coordinator/" + key_of(of), "1\n" + to_text(of)};
+  };
+  for (std::size_t node = 0; node < modelled_cluster::size; ++node)
+    all.wipe(node);
+  all.restore({});
+  all.put_on_disk(0, metadata::replica::inherited_deletion({8}, all.clock_of(0)));
+  const std::size_t first = GENERATE(0u, 1u);
+  for (const auto node : {first, 1 - first}) {
+    all.start(node);
+    all.at(node).records().inherit(node == 0 ? metadata::stored_lines{line(kept)}
+                                             : metadata::stored_lines{line(kept), line(deleted)});
+    all.wait(round_timeout);
+  }
+  CHECK((all.is_bound("kept") && !all.is_bound("deleted")));
+}
+
+TEST_CASE("a node with a new disk does not confirm the settings of an outdated one") {
+  modelled_cluster all;
+  const auto key = topic_key("orders");
+  topic_record topic{.id = topic_id{7}, .partitions = 1, .retention = {.age = milliseconds{1}}};
+  all.put(key, to_text(topic));
+  all.run();
+  const auto backup = all.backup();
+  all.stop(2);
+  topic.retention.age = {};
+  all.put(key, all.at(0).records().stamped(key, to_text(topic), all.clock_of(0)));
+  all.run();
+  all.wipe(0);
+  all.stop(1);
+  all.restore(backup);
+  all.start(2);
+  all.start(0);
+  all.wait(long_time);
+  CHECK((!all.at(0).status().is_confirmed && !all.at(2).status().is_confirmed));
+  all.start(1);
+  all.wait(round_timeout);
+  CHECK((all.at(0).status().is_confirmed && all.at(2).status().is_confirmed));
+  CHECK(parse_topic_record(all.seen_by(2, key))->retention.age == milliseconds{0});
+}
+
+TEST_CASE("a node with a new disk is confirmed by one confirmed node") {
+  modelled_cluster all;
+  all.stop(1);
+  all.wipe(0);
+  all.start(0);
+  all.run();
+  CHECK((all.at(0).status().is_confirmed && all.at(2).status().is_confirmed));
+}
+
+TEST_CASE("a cluster of one node counts as whole once it has a topic, unless another node runs") {
+  modelled_cluster all;
+  for (std::size_t node = 0; node < modelled_cluster::size; ++node)
+    all.wipe(node);
+  all.restore({});
+  all.start(0);
+  all.wait(long_time);
+  CHECK(all.at(0).status().may_lack_records);
+  all.put(topic_key("orders"), to_text(topic_record{.id = topic_id{7}, .partitions = 1}));
+  all.run();
+  CHECK((all.at(0).status().is_confirmed && !all.at(0).status().may_lack_records));
+  all.start(1);
+  CHECK(all.at(0).status().may_lack_records);
 }

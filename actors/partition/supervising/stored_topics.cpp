@@ -1,5 +1,5 @@
-// Topics in the store's own records, strangers, and write-backs.
-#include "actors/partition/supervising/topic_recall.hpp"
+// Topics in the store's own records, strangers, and topics whose record is gone.
+#include "actors/partition/supervising/stored_topics.hpp"
 
 #include "actors/partition/supervising/supervisor_state.hpp"
 
@@ -9,14 +9,14 @@ namespace waybill {
 
 namespace {
 
-constexpr milliseconds recall_again{1'000}; ///< after the coordinator has not answered
+constexpr milliseconds check_gone_again{1'000}; ///< after the coordinator has not answered
 
 } // namespace
 
 // ---- What a node keeps beside its copies --------------------------------------------------------
 
 /// A single node needs none of this: its store holds the coordinator's own records.
-void topic_recall::remember(const known_topic_state& t, const std::vector<std::string>& replicas) {
+void stored_topics::remember(const known_topic_state& t, const std::vector<std::string>& replicas) {
   auto& scope = all_.scope;
   if (!scope.is_clustered())
     return;
@@ -41,7 +41,7 @@ void topic_recall::remember(const known_topic_state& t, const std::vector<std::s
 }
 
 /// A single node keeps no record of a deletion, but has a replica of every topic.
-void topic_recall::resolve(topic_id id, answer_to<topic_ptr> answer) {
+void stored_topics::resolve(topic_id id, answer_to<topic_ptr> answer) {
   const failure deleted{ec::unknown_topic, "the topic was deleted"};
   const failure unknown{ec::partition_offline,
                         "this node does not know the topic, and nothing says that it was deleted"};
@@ -58,32 +58,14 @@ void topic_recall::resolve(topic_id id, answer_to<topic_ptr> answer) {
                  });
 }
 
-void topic_recall::forget(topic_id id) {
+void stored_topics::forget(topic_id id) {
   memories_.erase(id);
-  recalled_.erase(id);
-}
-
-bool topic_recall::deletes_again(known_topic_state& t) {
-  const auto known = find_known_topic(*all_.scope.node->data, t.record.id);
-  if (known && !known->record.deleted && known->record.renames > t.record.renames &&
-      known->name != t.name)
-    all_.scope.put(topic_key(known->name), 0, to_text(known->record),
-                   [](const result<versioned_record>&) {}); // otherwise the backup's name stays
-  if (!known || !known->record.deleted)
-    return false;
-  t.is_ours_to_forget = true;
-  all_.desk.change_record(
-      t.name, t.record.id, [](topic_record& r) { r.deleted = true; },
-      [this, id = t.record.id](const result<void>& written) {
-        if (auto* const kept = all_.topics.find(id); kept && !written)
-          kept->is_ours_to_forget = false;
-      });
-  return true;
+  checking_.erase(id);
 }
 
 // ---- Copies of topics that the coordinator does not know ----------------------------------------
 
-void topic_recall::tell_strangers() {
+void stored_topics::tell_strangers() {
   const auto& data = *all_.scope.node->data;
   std::map<topic_id, std::vector<partition_id>> copies;
   for (const auto& [id, found] : data.recovered())
@@ -113,7 +95,7 @@ void topic_recall::tell_strangers() {
 }
 
 /// @param known_as empty: the topic's name is not known
-void topic_recall::tell_stranger(topic_id id, const std::string& known_as) {
+void stored_topics::tell_stranger(topic_id id, const std::string& known_as) {
   if (all_.topics.find(id)) // its record has come back meanwhile
     return;
   strangers_.insert(id);
@@ -127,7 +109,7 @@ void topic_recall::tell_stranger(topic_id id, const std::string& known_as) {
        true});
 }
 
-void topic_recall::is_known(const known_topic_state& t) {
+void stored_topics::is_known(const known_topic_state& t) {
   if (strangers_.erase(t.record.id) > 0)
     raise_alarm(*all_.scope.self,
                 {"unknown-copy", std::to_string(t.record.id.value), alarm_level::critical,
@@ -136,73 +118,41 @@ void topic_recall::is_known(const known_topic_state& t) {
 
 // ---- Topics whose record is gone ----------------------------------------------------------------
 
-/// Leaders go on meanwhile. A deletion leaves a record of its own.
-void topic_recall::recall(topic_id id) {
-  const auto* const t = all_.topics.find(id);
-  if (!all_.scope.is_clustered() || !t || !t->is_gone || t->record.deleted ||
-      all_.scope.is_stopping() || !recalled_.insert(id).second)
+/// Leaders go on meanwhile.
+void stored_topics::check_gone(topic_id id) {
+  const auto is_open = [this, id] {
+    const auto* const t = all_.topics.find(id);
+    return t && t->is_gone && !t->record.deleted && !all_.scope.is_stopping();
+  };
+  if (!is_open() || !checking_.insert(id).second)
     return;
-  all_.scope.get(deleted_key(id), [this, id](const result<versioned_record>& deleted) {
-    auto* const gone = all_.topics.find(id);
-    if (!gone)
+  all_.scope.get(deleted_key(id), [this, id, is_open](const result<versioned_record>& deleted) {
+    checking_.erase(id);
+    if (!is_open())
       return;
-    if (!deleted)
-      return recall_later(id);
+    const auto awaits_name = [id](const auto& each) {
+      return each.second.next && each.second.next->id == id;
+    };
+    auto& t = *all_.topics.find(id);
+    if (!deleted || std::ranges::any_of(all_.topics.all(), awaits_name))
+      return all_.scope.self->delayed_send(all_.scope.self, check_gone_again, atom::open_v,
+                                           partition_id{id, 0});
     if (deleted->version == 0)
-      return write_back(*gone);
-    gone->record.deleted = true;
-    gone->view.reset();
-    remember(*gone, {});
-    all_.topics.end(*gone);
+      return set_aside(t);
+    t.record.deleted = true;
+    t.view.reset();
+    remember(t, {});
+    all_.topics.end(t);
   });
 }
 
-/// The topic's record goes first, so that nobody takes its name. A partition without a record
-/// elects nobody.
-void topic_recall::write_back(const known_topic_state& t, std::uint64_t over) {
-  all_.scope.put(topic_key(t.name), over, to_text(t.record),
-                 [this, id = t.record.id](const result<versioned_record>& after) {
-                   auto* const recalled = all_.topics.find(id);
-                   const auto record = after ? parse_topic_record(after->value) : after.error();
-                   if (!recalled)
-                     return;
-                   if (!record)
-                     return recall_later(id);
-                   if (record->id != id && was_deleted(record->id))
-                     return replace_deleted(*recalled, record->id, after->version);
-                   recalled_.erase(id);
-                   recalled->is_gone = record->id != id;
-                   if (recalled->is_gone)
-                     lose_name(*recalled, *record);
-                 });
-}
-
-bool topic_recall::was_deleted(topic_id id) const {
+bool stored_topics::was_deleted(topic_id id) const {
   const auto known = find_known_topic(*all_.scope.node->data, id);
   return known && known->record.deleted;
 }
 
-/// A backup has an earlier topic of this name. The record of its deletion comes first, so that
-/// nodes that have missed the deletion end their replicas of it.
-void topic_recall::replace_deleted(const known_topic_state& t, topic_id earlier,
-                                   std::uint64_t version) {
-  all_.scope.put(deleted_key(earlier), 0, t.name,
-                 [this, id = t.record.id, version](const result<versioned_record>& after) {
-                   const auto* const recalled = all_.topics.find(id);
-                   if (recalled && after)
-                     write_back(*recalled, version);
-                   else if (recalled)
-                     recall_later(id);
-                 });
-}
-
-void topic_recall::recall_later(topic_id id) {
-  recalled_.erase(id);
-  all_.scope.self->delayed_send(all_.scope.self, recall_again, atom::open_v, partition_id{id, 0});
-}
-
 /// Another topic was made under this name while the coordinator did not know it.
-void topic_recall::lose_name(known_topic_state& t, const topic_record& other) {
+void stored_topics::set_aside(known_topic_state& t) {
   const auto id = t.record.id;
   const auto name = t.name;
   for (std::uint32_t number = 0; number < t.partitions.size(); ++number) {
@@ -211,9 +161,9 @@ void topic_recall::lose_name(known_topic_state& t, const topic_record& other) {
     all_.audits.end({id, number});
     if (copy.leader())
       all_.leaders.announce({{id, number}, copy.keeper().record()->current, nullptr});
-    copy.end_children({ec::unknown_topic, "another topic \"" + name + "\" was created"});
+    copy.end_children({ec::unknown_topic, t.next ? "another topic \"" + name + "\" was created"
+                                                 : "the topic's record is gone"});
   }
-  t.next = other;
   all_.topics.forget(t);
   tell_stranger(id, name);
 }

@@ -1,0 +1,47 @@
+// One random history of a cluster's metadata: clients change records of every row while ZooKeeper
+// is emptied and rolled back, and nodes stop, lose their disks, join and leave.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <iosfwd>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace waybill::simulation {
+
+enum class metadata_mistake : std::uint8_t {
+  none,
+  coordinator_always_wins,
+  revision_by_clock_alone,
+  no_evidence_of_deletions,
+  tie_takes_the_coordinators,
+  revocations_not_merged,
+  discards_do_not_pause,
+  answer_before_stored,
+  removed_nodes_count
+};
+/// By their numbers.
+inline constexpr std::array<std::string_view, 9> metadata_mistake_names{
+    "none",
+    "coordinator-always-wins",
+    "revision-by-clock-alone",
+    "no-evidence-of-deletions",
+    "tie-takes-the-coordinators",
+    "revocations-not-merged",
+    "discards-do-not-pause",
+    "answer-before-stored",
+    "removed-nodes-count"};
+
+struct metadata_outcome {
+  std::optional<std::string> broken; ///< the promise
+  std::map<std::string, std::uint64_t> sightings;
+};
+
+/// @param trace gets a line for each event; may be null
+[[nodiscard]] metadata_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,
+                                                    std::ostream* trace = nullptr);
+
+} // namespace waybill::simulation

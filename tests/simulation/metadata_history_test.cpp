@@ -1,0 +1,40 @@
+// Random histories of the metadata keep their promises, and find each planted mistake.
+#include "metadata_history.hpp"
+
+#include <catch2/catch.hpp>
+
+using namespace waybill::simulation;
+
+TEST_CASE("every confirmed change of the metadata holds, whatever ZooKeeper and the nodes lose") {
+  std::map<std::string, std::uint64_t> seen;
+  for (std::uint64_t seed = Catch::rngSeed(); seed < Catch::rngSeed() + 500; ++seed) {
+    const auto found = run_metadata_history(seed, metadata_mistake::none);
+    INFO("waybill-simulate-metadata --trace --seed " << seed);
+    REQUIRE(found.broken.value_or("").empty());
+    for (const auto& [name, times] : found.sightings)
+      seen[name] += times;
+  }
+  for (const auto* const fault : {"ZooKeeper is emptied", "ZooKeeper is rolled back",
+                                  "a node is wiped", "a node is added", "a node is removed"})
+    CHECK(seen[fault] >= 50);
+}
+
+TEST_CASE("rare histories of the metadata keep their promises") {
+  // Changed and changed back without revisions; a new node is stopped before its first marker; a
+  // deleted topic with a later clock; a node is stopped between its answer and its removals.
+  const auto seed = GENERATE(1'021'276U, 1'052'299U, 1'056'974U, 1'067'816U);
+  CHECK(run_metadata_history(seed, metadata_mistake::none).broken.value_or("").empty());
+}
+
+TEST_CASE("a mistake in any rule of the metadata breaks a promise") {
+  constexpr std::uint64_t histories_max = 5'000;
+  for (std::size_t number = 1; number < metadata_mistake_names.size(); ++number) {
+    INFO(metadata_mistake_names.at(number));
+    std::uint64_t seed = 1;
+    while (seed <= histories_max &&
+           !run_metadata_history(seed, static_cast<metadata_mistake>(number)).broken)
+      ++seed;
+    CHECK(seed <= histories_max);
+    CHECK_FALSE(run_metadata_history(seed, metadata_mistake::none).broken);
+  }
+}
