@@ -18,9 +18,9 @@ from support.programs import CommandLine, Node, free_port, parse_bin  # noqa: E4
 
 
 @contextlib.contextmanager
-def running(binaries: pathlib.Path, data: pathlib.Path) -> Iterator[CommandLine]:
+def running(binaries: pathlib.Path, data: pathlib.Path, *flags: str) -> Iterator[CommandLine]:
     port = free_port()
-    node = Node(binaries, data, port, f"{data}.log")
+    node = Node(binaries, data, port, f"{data}.log", *flags)
     node.start()
     try:
         yield CommandLine(binaries, port)
@@ -167,10 +167,30 @@ def until_has_the_settings_of_that_time(binaries: pathlib.Path, work: pathlib.Pa
         must("a grant that was withdrawn earlier stays withdrawn", shop["grants"] == ["publish *"], shop)
 
 
+def the_pause_after_a_restore_outlives_a_restart(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    def waiting(cli: CommandLine) -> int:
+        return sum(part["ready"] for part in cli.objects("group", "list", "brief")[0]["partitions"])
+
+    often = "--partitions.retention-interval=1s"
+    with running(binaries, work / "data", often) as source:
+        source.call("topic", "create", "brief", "--retain-age", "3s")
+        source.call("group", "set", "brief", "billing")
+        source.call("backup", "run", work / "archive")
+        source.call("restore", work / "archive", "--into", work / "restored")
+        with running(binaries, work / "restored", often) as restored:
+            restored.call("publish", "brief", lines=range(100))
+        with running(binaries, work / "restored", often) as restored:
+            for _ in range(2):
+                source.call("publish", "brief", lines=range(100))
+                until("the source discards its younger messages", lambda: waiting(source) == 0)
+            must("the restored node keeps its own", waiting(restored) == 100, waiting(restored))
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     for scene in (a_missing_topic_is_not_a_deleted_one, damage_starts_a_new_base, a_damaged_base_outlives_an_empty_cluster,
-                  a_bucket_expires_only_its_oldest_base, until_has_the_settings_of_that_time):
+                  a_bucket_expires_only_its_oldest_base, until_has_the_settings_of_that_time,
+                  the_pause_after_a_restore_outlives_a_restart):
         with tempfile.TemporaryDirectory(prefix="waybill-archive-") as folder:
             scene(binaries, pathlib.Path(folder))
         say(scene.__name__.replace("_", " "))

@@ -45,6 +45,11 @@ def what_is_lost_is_found(cli, work, receipts, later):
          (status, said[-500:]))
     listed = cli.try_call("lost", old, "--json")[1].splitlines()
     must("also as JSON", sum('"receipt"' in line for line in listed) == len(found), listed[:3])
+    (work / "read-only").mkdir()
+    script = 'mount -t tmpfs -o ro tmpfs "$1" && TMPDIR="$1" "$0" lost "$2"'
+    confined = programs.try_run("unshare", "--map-root-user", "--mount", "sh", "-c", script, cli.program, work / "read-only", old,
+                                env=cli.environment)[1]
+    must("also with a read-only temporary directory", all(line in confined for line in found), confined[-500:])
     must("the old directory is as it was", as_it_lies(old) == before)
     status, said = cli.try_call("lost", work / "data")
     must("a directory in use is refused", status == 1 and "in use by a node" in said, said)

@@ -57,6 +57,15 @@ TEST_CASE("a new topic's replicas and leaders are even, and in racks that differ
     CHECK((at[0] < "3") != (at[1] < "3"));
 }
 
+TEST_CASE("a new topic's leaders differ, also if one node leads far fewer", "[spread]") {
+  const std::vector<roomy_node> uneven{{"1", "", 0, 9}, {"2", "", 5, 9}, {"3", "", 4, 9}};
+  const auto placed = spread_replicas(uneven, 4, 3);
+  std::string leaders;
+  for (const auto& at : placed)
+    leaders += at.front();
+  CHECK(leaders == "1321");
+}
+
 TEST_CASE("a partition gets as many replicas as are wanted of it, as far as there are nodes",
           "[spread]") {
   const placements two{{"1", "2"}, {"2", "1"}, {"1"}, {"2", "1"}};
