@@ -62,7 +62,7 @@
   X(group_counts, 14, 11)                                                                          \
   X(group_view, 19, 16)                                                                            \
   X(partition_view, 15, 14)                                                                        \
-  X(policy_update, 17, 7)                                                                          \
+  X(policy_update, 18, 7, 17)                                                                      \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
   X(close_wish, 6, 4)                                                                              \

@@ -192,9 +192,11 @@ interface Session {
   # With their state, per partition.
   setGroup @7 (topic :Text, group :Text, policy :Policy) -> (outcome :Done);
   # Creates the group if it does not exist.
-  configureGroup @53 (topic :Text, group :Text, policy :Policy, keepFilter :Bool) -> (outcome :Done);
+  configureGroup @53 (topic :Text, group :Text, policy :Policy, keepFilter :Bool, onlyIfDefault :Bool)
+      -> (outcome :Done);
   # As `setGroup`, for a policy with `filter` or a later field, from cluster version 10. A new group has them from its
   # start. `keepFilter`: as in `subscribeWith`, an existing group with another filter is `badArgument`.
+  # `onlyIfDefault`: a group whose policy somebody has set stays as it is; a cluster below version 11 may ignore that.
   deleteGroup @8 (topic :Text, group :Text) -> (outcome :Done);
 
   listDeadLetters @9 (topic :Text, group :Text, partition :UInt32, from :UInt64, most :UInt32,
@@ -264,11 +266,12 @@ interface Session {
   # Of each, `name`, `detail` and `raised` count. Their subject is `source` (128 bytes at most), with the user's name.
   # One that is not told again within `staysMs` (a day at the most) is over. 32 a call; `limitReached`: 100 of
   # this user stand, or 1,000 of all.
-  setTopic @18 (name :Text, retention :Retention, replicas :UInt32 = 0, allowSingleReplica :Bool = false)
-      -> (outcome :Done);
+  setTopic @18 (name :Text, retention :Retention, replicas :UInt32 = 0, allowSingleReplica :Bool = false,
+                ifKeepMs :Int64) -> (outcome :Done);
   # Changes what is given; every partition goes by it at its next look. `replicas`: how many each partition
   # should have, `minInSync` of the topic at the least; 0: as it is. Answers when it is recorded, and which nodes
-  # are to have them: those catch up and join, or go, as after `movePartition`.
+  # are to have them: those catch up and join, or go, as after `movePartition`. `ifKeepMs`: unless 0, nothing
+  # changes if the topic has another `keepMs`; a node before 0.3.0 ignores that.
   setKafkaOptions @57 (name :Text, fetchIgnoresTimes :Int8 = -1, configs :List(KafkaConfig)) -> (outcome :Done);
   # Changes a topic's `KafkaOptions`, from cluster version 10. `fetchIgnoresTimes` negative: as it is. A config with an
   # empty value is removed, and those that are not named stay.
@@ -371,8 +374,8 @@ interface Session {
   createTopicWithTrash @63 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32,
                             minInSync :UInt32, local :Bool, allowSingleReplica :Bool, kafka :KafkaOptions)
       -> (outcome :Done);
-  setTopicWithTrash @64 (name :Text, retention :Retention, replicas :UInt32, allowSingleReplica :Bool)
-      -> (outcome :Done);
+  setTopicWithTrash @64 (name :Text, retention :Retention, replicas :UInt32, allowSingleReplica :Bool,
+                         ifKeepMs :Int64) -> (outcome :Done);
   # As `createTopicWith` and `setTopic`, for a retention with `trashMs`, from cluster version 11.
   deleteTopicPermanently @65 (name :Text) -> (outcome :Done);
   deleteGroupPermanently @66 (topic :Text, group :Text) -> (outcome :Done);

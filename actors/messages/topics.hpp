@@ -62,6 +62,7 @@ struct topic_update {
   bool allow_single_replica = false; ///< as in `topic_wish`
   std::optional<bool> fetch_ignores_times{};
   std::map<std::string, std::optional<std::string>> kafka_configs{}; ///< without a value: removed
+  milliseconds if_keep{}; ///< unless 0, nothing changes if the topic has another `keep`
 };
 
 /// Tells a topic from an earlier or later one of its name.

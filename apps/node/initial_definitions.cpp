@@ -2,12 +2,14 @@
 #include "apps/node/initial_definitions.hpp"
 
 #include "actors/metadata/metadata_client.hpp"
+#include "actors/rules/amqp/names.hpp"
 #include "net/admin/blocking_api.hpp"
 #include "net/admin/definitions/apply.hpp"
 #include "net/admin/text.hpp"
 #include "net/frontend/request_dispatcher.hpp"
 
 #include <algorithm>
+#include <map>
 
 namespace waybill {
 
@@ -17,9 +19,21 @@ constexpr milliseconds definition_call_timeout{5'000}, definition_retry_max{30'0
 /// Until then, errors are expected: the other nodes are starting, and create the same things.
 constexpr milliseconds quiet_definition_retry{2'000};
 
-/// Declaring a policy replaces one that was set since the plan was made.
-bool has_come_meanwhile(admin_api& cluster, const admin::planned_change& change) {
+/// A policy's declaration, and the settings of a new queue's topic, would replace what somebody
+/// has set since the plan was made.
+/// @param late_topics of queues: those that the plan changes, and whether the queue was there first
+bool has_come_meanwhile(admin_api& cluster, const admin::planned_change& change,
+                        std::map<std::string, bool>& late_topics) {
+  if (std::holds_alternative<admin::topic_definition>(change.request))
+    return late_topics[change.name];
   const auto* const wanted = std::get_if<model::amqp_definitions>(&change.request);
+  if (wanted && !wanted->queues.empty()) {
+    const auto& queue = wanted->queues.front();
+    const auto topic = late_topics.find(amqp::topic_of(queue.vhost, queue.name));
+    if (topic != late_topics.end())
+      topic->second = std::ranges::any_of(
+          cluster.list_topics(), [&topic](const auto& each) { return each.name == topic->first; });
+  }
   if (!wanted || wanted->policies.empty())
     return false;
   const auto& policy = wanted->policies.front();
@@ -36,6 +50,10 @@ std::vector<std::string> create_missing(admin_api& cluster, const admin::definit
   const bool was_confirmed = is_confirmed;
   const auto plan = admin::make_plan(cluster, wanted, admin::plan_scope::missing);
   auto errors = plan.conflicts;
+  std::map<std::string, bool> late_topics;
+  for (const auto& each : plan.changes)
+    if (std::holds_alternative<admin::topic_definition>(each.request))
+      late_topics[each.name] = false;
   for (const auto& each : plan.changes) {
     if (each.can_drop_messages) {
       errors.push_back("only `waybill apply --yes` may " + admin::change_text(each));
@@ -47,7 +65,7 @@ std::vector<std::string> create_missing(admin_api& cluster, const admin::definit
       continue;
     }
     try {
-      if (has_come_meanwhile(cluster, each))
+      if (has_come_meanwhile(cluster, each, late_topics))
         continue;
       admin::apply_change(cluster, each);
       log.info("node.definitions: " + admin::change_text(each));

@@ -10,31 +10,6 @@ namespace {
 /// Restarts within one call. An audit that is broken off this often would be broken off again.
 constexpr int audits_begun_max = 5;
 
-/// The contract reads zero and negative values as "unchanged", so such a mistake would pass in
-/// silence.
-void check_policy(const policy_change& change) {
-  const auto refuse = [](const char* why) { throw client_error{{ec::bad_argument, why}}; };
-  if (change.lease && change.lease->count() <= 0)
-    refuse("a lease must be longer than 0 ms");
-  if (change.attempts_max && *change.attempts_max == 0)
-    refuse("there must be at least 1 attempt");
-  if ((change.delay && change.delay->count() < 0) ||
-      (change.delay_max && change.delay_max->count() < 0))
-    refuse("a delay must not be negative");
-  if (change.factor && !(*change.factor >= 1))
-    refuse("the backoff factor must be 1 or more");
-  if (change.jitter && !(*change.jitter >= 0 && *change.jitter <= 1))
-    refuse("the jitter must be a fraction from 0 to 1");
-  if (change.expires && change.expires->count() < 0)
-    refuse("a group's expiry must be 0 (never) or more");
-  if (change.max_length > no_length_limit || change.max_bytes > no_length_limit)
-    refuse("a length limit must fit in 63 bits");
-  if (change.priorities > priority_max)
-    refuse("the highest priority must be from 0 (none) to 255");
-  if (change.fail_for && change.fail_for->count() < 0)
-    refuse("a group's fail-for must not be negative");
-}
-
 /// `setGroup` would pass over these.
 bool needs_configure_group(const policy_change& change) {
   return change.filter || change.expires || change.max_length || change.max_bytes ||
@@ -100,6 +75,29 @@ restored_item restore_in_steps(admin_api& api, model::restore_item_request reque
 }
 
 } // namespace
+
+void check_policy(const policy_change& change) {
+  const auto refuse = [](const char* why) { throw client_error{{ec::bad_argument, why}}; };
+  if (change.lease && change.lease->count() <= 0)
+    refuse("a lease must be longer than 0 ms");
+  if (change.attempts_max && *change.attempts_max == 0)
+    refuse("there must be at least 1 attempt");
+  if ((change.delay && change.delay->count() < 0) ||
+      (change.delay_max && change.delay_max->count() < 0))
+    refuse("a delay must not be negative");
+  if (change.factor && !(*change.factor >= 1))
+    refuse("the backoff factor must be 1 or more");
+  if (change.jitter && !(*change.jitter >= 0 && *change.jitter <= 1))
+    refuse("the jitter must be a fraction from 0 to 1");
+  if (change.expires && change.expires->count() < 0)
+    refuse("a group's expiry must be 0 (never) or more");
+  if (change.max_length > no_length_limit || change.max_bytes > no_length_limit)
+    refuse("a length limit must fit in 63 bits");
+  if (change.priorities > priority_max)
+    refuse("the highest priority must be from 0 (none) to 255");
+  if (change.fail_for && change.fail_for->count() < 0)
+    refuse("a group's fail-for must not be negative");
+}
 
 std::shared_ptr<void> answer_or_throw(model::any_answer answer) {
   if (!answer)

@@ -14,6 +14,10 @@ Answer&& answer_as(const std::shared_ptr<void>& value) {
 /// @throws client_error
 std::shared_ptr<void> answer_or_throw(model::any_answer answer);
 
+/// The contract reads zero and negative values as "unchanged", so such a mistake would pass in
+/// silence. @throws client_error `bad_argument`
+void check_policy(const policy_change& change);
+
 /// Blocks. @throws client_error
 template <class Request>
 typename Request::answer ask(admin_api& api, Request request) {

@@ -31,7 +31,8 @@ inline set_topic_call to_call(const model::set_topic_request& r) {
   return {r.name,
           {.retention = update_of(r.retention),
            .replicas = r.replicas,
-           .allow_single_replica = r.allow_single_replica}};
+           .allow_single_replica = r.allow_single_replica,
+           .if_keep = r.if_keep}};
 }
 inline create_topic_call to_call(const model::create_topic_with_request& r) {
   auto call = to_call(r.topic);
@@ -88,6 +89,7 @@ inline set_group_call to_call(const model::configure_group_request& r) {
   call.change.single_active = r.policy.single_active;
   call.change.fail_for = r.policy.fail_for;
   call.change.kind = r.policy.kind;
+  call.change.only_if_default = r.only_if_default;
   return call;
 }
 

@@ -30,6 +30,7 @@ struct set_topic_request {
   retention_change retention;
   std::uint32_t replicas = 0; ///< 0: unchanged
   bool allow_single_replica = false;
+  milliseconds if_keep{}; ///< unless 0, nothing changes if the topic has another `keep`
 };
 struct create_topic_with_request {
   WAYBILL_ANSWERED_BY(none);
@@ -97,7 +98,8 @@ struct configure_group_request {
   WAYBILL_ANSWERED_BY(none);
   std::string topic, group;
   policy_change policy;
-  bool keep_filter = false; ///< an existing group with another filter is refused, not changed
+  bool keep_filter = false;     ///< an existing group with another filter is refused, not changed
+  bool only_if_default = false; ///< a group whose policy somebody has set stays as it is
 };
 struct delete_group_request {
   WAYBILL_ANSWERED_BY(none);

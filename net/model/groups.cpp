@@ -150,6 +150,7 @@ WAYBILL_CALL(configure_group_request, "configureGroup",
                  WAYBILL_WIRE(group, "group"),
                  WAYBILL_WIRE(policy, "policy"),
                  WAYBILL_WIRE(keep_filter, "keepFilter"),
+                 WAYBILL_WIRE(only_if_default, "onlyIfDefault"),
              });
 WAYBILL_CALL(delete_group_request, "deleteGroup",
              {WAYBILL_WIRE(topic, "topic"), WAYBILL_WIRE(group, "group")});

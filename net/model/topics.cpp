@@ -162,6 +162,7 @@ WAYBILL_CALL(set_topic_request, "setTopic",
                  WAYBILL_WIRE(retention, "retention"),
                  WAYBILL_WIRE(replicas, "replicas"),
                  WAYBILL_WIRE(allow_single_replica, "allowSingleReplica"),
+                 WAYBILL_WIRE(if_keep, "ifKeepMs"),
              });
 WAYBILL_CALL(create_topic_with_request, "createTopicWith",
              {WAYBILL_WIRE(topic, "."), WAYBILL_WIRE(kafka, "kafka")});

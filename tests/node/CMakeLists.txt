@@ -37,6 +37,7 @@ node_test(supervision_test node_actor_tests supervision_test.cpp)
 node_test(group_reset_test node_actor_tests group_reset_test.cpp)
 node_test(node_stats_test node_actor_tests node_stats_test.cpp)
 node_test(answers_test node_actor_tests answers_test.cpp)
+node_test(late_plan_test node_actor_tests late_plan_test.cpp)
 node_test(openings_test node_actor_tests openings_test.cpp)
 
 waybill_test(limits_test

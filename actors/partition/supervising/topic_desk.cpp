@@ -354,6 +354,8 @@ void topic_desk::set(const std::string& name, const topic_update& change, answer
   change_record(
       name, t->record.id,
       [change](topic_record& r) {
+        if (change.if_keep != milliseconds{0} && r.retention.keep != change.if_keep)
+          return;
         r.retention = changed_retention(r.retention, change.retention);
         r.kafka = changed_kafka_options(r.kafka, change);
         r.replicas = change.replicas == 0 ? r.replicas : change.replicas;

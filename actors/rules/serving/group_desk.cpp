@@ -60,6 +60,16 @@ failure has_other_filter(const leader& lead, const std::string& group, const std
               lead.terms().topic + " " + group + " --filter EXPRESSION`"};
 }
 
+/// False for a group that a consumer has created by joining it.
+bool has_own_policy(const desk_context& context, const std::string& group) {
+  const auto existing = context.groups().policy_of(group);
+  if (!existing)
+    return false;
+  auto usual = default_policy(context.bounds().delivery);
+  usual.kind = existing->kind;
+  return *existing != usual;
+}
+
 /// Why a group of the kind `leases` cannot turn to the kind `offsets` now.
 std::optional<failure> objection_to_offsets(const desk_context& context, const std::string& group,
                                             const policy_update& change) {
@@ -90,7 +100,8 @@ void group_desk::set(const std::string& group, const policy_update& change,
   create_or_update(
       group, change, message_offset{},
       [this, group, is_declared, answer = std::move(answer)](const result<bool>& done) {
-        if (!done || !is_declared || position_of(context_.groups(), group).offset)
+        if (!done || !is_declared || position_of(context_.groups(), group).offset ||
+            context_.groups().policy_of(group).value_or(group_policy{}).kind != group_kind::offsets)
           return answer(done ? result<void>{} : done.error());
         if (const auto why = context_.refusal_for(group))
           return answer(*why);
@@ -140,6 +151,8 @@ void group_desk::create_or_update(const std::string& group, const policy_update&
       else
         answer(earlier.error());
     });
+  if (change.only_if_default && has_own_policy(context_, group))
+    return answer(false);
   const auto record = record_for(group, change, start);
   if (!record)
     return answer(record.error());

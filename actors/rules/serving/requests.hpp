@@ -186,6 +186,7 @@ struct policy_update {
   std::optional<bool> single_active{};
   std::optional<milliseconds> fail_for{}; ///< 0: none
   std::optional<group_kind> kind{};
+  bool only_if_default = false; ///< a group whose policy somebody has set stays as it is
 };
 
 /// Where a group goes on reading.

@@ -84,54 +84,67 @@ void read_unserved(admin_api& cluster, cluster_state& into) {
 
 // ---- Changing -----------------------------------------------------------------------------------
 
-void create_group(admin_api& cluster, const group_definition& group) {
-  if (const auto& from = group.request.from; !from.empty() && from != "earliest")
-    make_group(cluster, {group.topic, group.name, from}, group.request.policy);
-  else
-    cluster.set_group(group.topic, group.name, group.request.policy);
+void put_group(admin_api& cluster, const group_definition& group, const planned_change& change) {
+  if (!change.keeps_later_changes)
+    return cluster.set_group(group.topic, group.name, group.request.policy);
+  check_policy(group.request.policy);
+  ask(cluster, model::configure_group_request{.topic = group.topic,
+                                              .group = group.name,
+                                              .policy = group.request.policy,
+                                              .only_if_default = true});
+}
+
+/// What a new topic has until all its groups exist.
+milliseconds temporary_keep(const topic_request& request) {
+  const auto age = request.retention.age.value_or(milliseconds{0});
+  return std::max(request.retention.keep.value_or(milliseconds{0}),
+                  age > milliseconds{0} ? std::min(age, keep_for_new_groups) : keep_for_new_groups);
 }
 
 /// After a failure the topic goes on keeping its messages, for the groups that are missing.
 /// `from` is ignored: it could only skip the topic's first messages.
-void finish_topic(admin_api& cluster, const topic_with_groups& wanted) {
+void finish_topic(admin_api& cluster, const topic_with_groups& wanted,
+                  const planned_change& change) {
   const auto& [topic, groups] = wanted;
   for (const auto& each : groups) {
     try {
-      cluster.set_group(topic.name, each.name, each.request.policy);
+      put_group(cluster, each, change);
     } catch (const client_error& e) {
       throw client_error{{e.code(), "it exists, but lacks group " + each.name + ": " + e.what()}};
     }
   }
   if (const auto keep = topic.request.retention.keep; keep < keep_for_new_groups)
-    cluster.set_topic(topic.name, {.keep = keep.value_or(milliseconds{0})});
+    ask(cluster, model::set_topic_request{.name = topic.name,
+                                          .retention = {.keep = keep.value_or(milliseconds{0})},
+                                          .if_keep = change.is_new() ? temporary_keep(topic.request)
+                                                                     : keep_for_new_groups});
 }
 
-void create_with_groups(admin_api& cluster, const topic_with_groups& wanted) {
+void create_with_groups(admin_api& cluster, const topic_with_groups& wanted,
+                        const planned_change& change) {
   const auto& request = wanted.topic.request;
-  const auto keep = request.retention.keep.value_or(milliseconds{0});
-  const auto age = request.retention.age.value_or(milliseconds{0});
   auto at_first = request.retention;
   if (!wanted.groups.empty())
-    at_first.keep = std::max(keep, age > milliseconds{0} ? std::min(age, keep_for_new_groups)
-                                                         : keep_for_new_groups);
+    at_first.keep = temporary_keep(request);
   cluster.create_topic(wanted.topic.name, request.partitions, at_first, request.kept,
                        kafka_options_of(request));
   if (!wanted.groups.empty())
-    finish_topic(cluster, wanted);
+    finish_topic(cluster, wanted, change);
 }
 
 void send_change(admin_api& cluster, const planned_change& change) {
   const auto& request = change.request;
   if (const auto* created = std::get_if<topic_with_groups>(&request)) {
     if (change.is_new())
-      return create_with_groups(cluster, *created);
-    finish_topic(cluster, *created);
+      return create_with_groups(cluster, *created, change);
+    finish_topic(cluster, *created, change);
   } else if (const auto* topic = std::get_if<topic_definition>(&request)) {
     static_cast<void>(change_topic(cluster, topic->name, topic->request));
   } else if (const auto* group = std::get_if<group_definition>(&request)) {
-    if (change.is_new())
-      return create_group(cluster, *group);
-    cluster.set_group(group->topic, group->name, group->request.policy);
+    if (change.is_new() && change.can_drop_messages) // by its `from`
+      make_group(cluster, {group->topic, group->name, group->request.from}, group->request.policy);
+    else
+      put_group(cluster, *group, change);
   } else if (const auto* who = std::get_if<user_definition>(&request)) {
     if (change.is_new())
       cluster.add_user(who->name, who->settings);

@@ -410,6 +410,8 @@ std::map<std::string, unlisted_object> objects_of(const definitions& all) {
 definitions_plan plan_definitions(const definitions& wanted, const cluster_state& state,
                                   plan_scope scope) {
   auto plan = planner{wanted, state, scope}.run();
+  for (auto& each : plan.changes)
+    each.keeps_later_changes = scope == plan_scope::missing;
   const auto listed = objects_of(wanted);
   for (const auto& [identity, each] : objects_of(definitions_of(state)))
     if (!listed.contains(identity))

@@ -27,6 +27,7 @@ struct planned_change {
   std::variant<topic_with_groups, topic_definition, group_definition, user_definition,
                model::amqp_definitions>
       request{};
+  bool keeps_later_changes = false; ///< what somebody sets after the plan was made stays
 
   [[nodiscard]] bool is_new() const { return action == "create"; }
 };
