@@ -2,10 +2,10 @@
 #include "actors/node/link_supervisor.hpp"
 
 #include "actors/links/link_hub.hpp"
+#include "actors/metadata/node_states.hpp"
 #include "actors/node/node_link.hpp"
 #include "actors/node/peer_relay.hpp"
 #include "actors/peer_board.hpp"
-#include "actors/rules/metadata/row.hpp"
 
 #include <algorithm>
 #include <map>
@@ -42,7 +42,7 @@ struct link_supervisor_state {
   std::map<caf::actor_addr, std::string> guests; ///< links of nodes that have connected to this one
   caf::actor_addr partitions;                    ///< as it was when last looked at
   coordinator_actor records;
-  std::set<std::string> removed; ///< nodes
+  node_states states;
 
   ~link_supervisor_state() {
     for (const auto& [peer, each] : others)
@@ -117,24 +117,12 @@ struct link_supervisor_state {
         .then([](done) {}, [](const caf::error&) {});
   }
 
-  void take_states(const versioned_list& changes) {
-    for (const auto& [key, stored] : changes) {
-      const auto peer = key.substr(metadata::member_prefix.size());
-      const auto record = parse_membership_record(stored.value);
-      if (record && record->state == membership::removed)
-        removed.insert(peer);
-      else
-        removed.erase(peer);
-    }
-  }
-
   /// Its address may go to another machine. It is called again if it starts anew.
   void end_removed_links() {
-    for (const auto& peer : removed)
-      if (const auto found = others.find(peer); found != others.end() && found->second.link &&
-                                                !found->second.is_listed &&
-                                                found->second.news.now != peer_news::state::up)
-        self->send_exit(std::exchange(found->second.link, node_link_actor{}),
+    for (auto& [peer, each] : others)
+      if (states.is_removed(peer) && each.link && !each.is_listed &&
+          each.news.now != peer_news::state::up)
+        self->send_exit(std::exchange(each.link, node_link_actor{}),
                         caf::exit_reason::user_shutdown);
   }
 
@@ -227,7 +215,7 @@ link_supervisor(link_supervisor_actor::stateful_pointer<link_supervisor_state> s
         if (prefix == node_prefix)
           state.changed(records);
         else
-          state.take_states(records);
+          state.states.take(records);
       },
       [](atom::session, coordinator_session) {},
       [&state](atom::hello, const node_greeting& from) { return state.hello(from); },

@@ -4,8 +4,8 @@
 #include "actors/node/version_keeper.hpp"
 
 #include "actors/limit_gauge.hpp"
+#include "actors/metadata/node_states.hpp"
 #include "actors/partition/actor_hosts.hpp"
-#include "actors/rules/metadata/row.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 
 #include <algorithm>
@@ -50,7 +50,7 @@ public:
     if (prefix == node_prefix)
       take_nodes(records);
     else if (prefix == metadata::member_prefix)
-      take_members(records);
+      states_.take(records);
     else if (prefix == topic_prefix)
       has_topic_ = has_topic_ || !records.empty();
     else if (const auto found =
@@ -104,17 +104,6 @@ private:
         running_->erase(key.substr(node_prefix.size()));
   }
 
-  void take_members(const versioned_list& records) {
-    for (const auto& [key, stored] : records) {
-      const auto node = key.substr(metadata::member_prefix.size());
-      if (const auto r = parse_membership_record(stored.value);
-          r && r->state == membership::removed)
-        removed_.insert(node);
-      else
-        removed_.erase(node);
-    }
-  }
-
   /// This node's own record may be late, and a single node has none.
   [[nodiscard]] versions_by_node running() const {
     auto all = running_.value_or(versions_by_node{});
@@ -137,7 +126,8 @@ private:
           for (const auto& [key, stored] : *listed)
             if (const auto record = parse_partition_record(stored.value))
               nodes.insert(record->replicas.begin(), record->replicas.end());
-          std::erase_if(nodes, [this](const std::string& each) { return removed_.contains(each); });
+          std::erase_if(nodes,
+                        [this](const std::string& each) { return states_.is_removed(each); });
           answer(nodes);
         });
   }
@@ -293,8 +283,8 @@ private:
   standing_alarm unfinished_;
   wall_time upgraded_; ///< when this node first ran this release
   const coordinator_actor metadata_ = find_role<coordinator_actor>(self_->system(), role::metadata);
-  std::set<std::string> removed_; ///< nodes
-  bool is_assumed_ = false;       ///< the version that this node runs at
+  node_states states_;
+  bool is_assumed_ = false; ///< the version that this node runs at
   bool follows_topics_ = false, has_topic_ = false;
   std::optional<versioned_record> record_;  ///< none: not read yet
   std::optional<versions_by_node> running_; ///< likewise

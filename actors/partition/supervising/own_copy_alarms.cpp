@@ -25,17 +25,17 @@ failure offline_for_good(const std::string& subject, const failure& why,
 
 } // namespace
 
-/// The first living node raises the alarm. So does each node whose copy has lost something.
+/// The first living node raises the alarm. So does each node whose replica has lost something.
 void own_copy::look_at_leaderless() {
-  const auto patience = 2 * scope_.node->cluster.session_timeout;
+  const auto timeout = 2 * scope_.node->cluster.session_timeout;
   if (is_wound_up() || !leaderless_since_ || offline_ ||
-      scope_.now().steady - *leaderless_since_ < patience)
+      scope_.now().steady - *leaderless_since_ < timeout)
     return;
   if (keeper_.is_given_up())
     return tell_offline();
   const auto& nodes = all_.peers.listed();
   if (!nodes.empty() && nodes.begin()->first != scope_.node->node)
-    return wake_after(patience); // that node may go as well
+    return wake_after(timeout); // that node may go as well
   record_.read([this](const result<seen_record>& found, const moment&) {
     tell_leaderless(found ? *found : seen_record{});
   });
@@ -145,7 +145,7 @@ void own_copy::tell(copy_trouble trouble, const failure& why) {
   case copy_trouble::lacks_a_word:
   case copy_trouble::lacks_a_record:
     if (why_.detail == why.detail)
-      return; // the copy judges again and again
+      return; // the replica judges again and again
     all_.leaders.lose(id_, why);
     if (trouble == copy_trouble::lacks_a_word)
       tell_offline();
@@ -187,7 +187,7 @@ void own_copy::tell_given_up(const failure& why) {
                                               "'s replica was discarded: " + why.detail});
 }
 
-/// After a restore no other copy may know what is gone, so it is listed here. A person waits for
+/// After a restore no other replica may know what is gone, so it is listed here. A person waits for
 /// this command, so the supervisor may wait for the disk. The reader of the lists raises the alarm.
 void own_copy::forced(const forced_leader& how) {
   const auto& node = scope_.node->node;

@@ -1,8 +1,6 @@
 // News of other nodes, and what is asked about them.
 #include "actors/partition/supervising/peer_table.hpp"
 
-#include "actors/rules/metadata/row.hpp"
-
 #include <algorithm>
 #include <ranges>
 
@@ -35,13 +33,7 @@ std::vector<std::string> peer_table::take(const versioned_list& records) {
 }
 
 void peer_table::take_states(const versioned_list& records) {
-  for (const auto& [key, stored] : records) {
-    const auto node = key.substr(metadata::member_prefix.size());
-    if (const auto r = parse_membership_record(stored.value); r && r->state != membership::active)
-      states_[node] = r->state;
-    else
-      states_.erase(node);
-  }
+  states_.take(records);
   update_board();
 }
 
@@ -57,11 +49,6 @@ void peer_table::update_board() {
       scope_.node->figures->forget_peer(node);
     else
       scope_.node->figures->tell_peer(node, each.now == peer_state::up);
-}
-
-membership peer_table::state_of(const std::string& node) const {
-  const auto found = states_.find(node);
-  return found == states_.end() ? membership::active : found->second;
 }
 
 bool peer_table::is_forgotten(const std::string& node) const {
@@ -111,7 +98,7 @@ node_list peer_table::list() const {
     all[node].reachable = each.now == peer_state::up;
     all[node].partitions = each.partitions;
   }
-  for (const auto& [node, state] : states_)
+  for (const auto& [node, state] : states_.leaving())
     all[node].state = state;
   node_list nodes;
   for (auto& [node, each] : all) {

@@ -2,6 +2,7 @@
 // answer.
 #pragma once
 
+#include "actors/metadata/node_states.hpp"
 #include "actors/partition/supervising/supervisor_scope.hpp"
 #include "actors/rules/replication/cluster_view.hpp"
 #include "actors/rules/replication/spread.hpp"
@@ -33,7 +34,7 @@ public:
   }
   /// Nodes that have a session with the coordinator, this one included.
   [[nodiscard]] const std::map<std::string, node_record>& listed() const { return listed_; }
-  [[nodiscard]] membership state_of(const std::string& node) const;
+  [[nodiscard]] membership state_of(const std::string& node) const { return states_.of(node); }
   /// The listed nodes that may get new replicas, without their load.
   [[nodiscard]] std::vector<roomy_node> placeable() const;
   /// Empty: the node does not answer.
@@ -54,7 +55,7 @@ private:
   cluster_view view_;
   std::map<std::string, peer_news> news_, passed_on_;
   std::map<std::string, node_record> listed_;
-  std::map<std::string, membership> states_; ///< of the nodes that are not active
+  node_states states_;
 };
 
 } // namespace waybill
