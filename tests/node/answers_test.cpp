@@ -38,7 +38,9 @@ private:
   std::latch met_{1}, gone_{1};
 };
 
-caf::behavior stuck_actor(caf::event_based_actor*, obstacle* in_the_way) {
+caf::behavior stuck_actor(caf::event_based_actor* self, obstacle* in_the_way) {
+  // The node's actors find it by its role, and an error in reply to their messages would end them.
+  self->set_default_handler(caf::skip);
   return {[in_the_way](atom::tick) { in_the_way->meet(); }};
 }
 
@@ -86,6 +88,7 @@ TEST_CASE("whoever has a role must answer, and one that is started again counts 
         std::pair{role::alarm_desk, "the alarm manager"}}) {
     obstacle in_the_way;
     const auto real = registry.get(role);
+    REQUIRE(real);
     const auto stuck = node.system().spawn<caf::detached>(stuck_actor, &in_the_way);
     registry.erase(role); // it keeps what it has
     registry.put(role, caf::actor_cast<caf::strong_actor_ptr>(stuck));
