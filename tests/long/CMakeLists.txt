@@ -42,6 +42,8 @@ waybill_long_run(kafka_chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
           --no-http)
 waybill_long_run(kafka_suite HOURS 2 PROGRAMS waybilld waybill
   COMMAND ${tests}/kafka/librdkafka_suite.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
+waybill_long_run(kafka_comparison HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/kafka/comparison_test.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(orders HOURS 2 PROGRAMS waybilld waybill order_service payment
   COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
           --kills 50 --seed ${seed})
