@@ -2,10 +2,17 @@
 add_subdirectory(unit)
 
 foreach(subject IN ITEMS basics admin fetch rsyslog tools partitioner options codecs crossing logins
-                         verify protocol brokers group_node discards)
+                         verify protocol brokers group_node discards tool_apis epochs)
   waybill_program_test(kafka_${subject}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
     PROGRAMS waybilld waybill LABELS kafka)
+endforeach()
+
+# cut_off needs root.
+foreach(subject IN ITEMS backpressure group_scale cut_off)
+  waybill_program_test(kafka_${subject}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
+    PROGRAMS waybilld waybill LABELS kafka TIMEOUT 600)
 endforeach()
 
 # The first run fetches kafkajs.

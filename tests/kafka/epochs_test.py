@@ -1,0 +1,288 @@
+#!/usr/bin/python3
+"""Clients notice a log that has changed under them, and positions never pass records that were not read."""
+import contextlib
+import shutil
+import time
+from pathlib import Path
+from typing import Any
+
+from confluent_kafka import KafkaError, Producer, TopicPartition  # type: ignore[import]
+from confluent_kafka.admin import AdminClient  # type: ignore[import]
+
+from own_cluster import own_cluster, run_each
+from raw_client import batch
+from support.checks import TIMEOUT, must, until
+from support.kafka_brokers import (KafkaNode, audit_passes, consumer, create_topic, kafka_node, next_event, produce, run_cases,
+                                   take, try_commit)
+from support.programs import parse_bin
+from wire_client import (FETCH, HEARTBEAT, LIST_OFFSETS, METADATA, OFFSET_FOR_LEADER_EPOCH, WireClient, WireMember,
+                         batch_headers, coordinator_of, try_call)
+
+YEAR_2020 = 1_577_836_800
+NOT_ENOUGH_REPLICAS, UNKNOWN_MEMBER_ID, OUT_OF_ORDER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH = 19, 25, 45, 74, 75
+
+
+def numbered(prefix: str, count: int) -> list[str]:
+    return [f"{prefix}-{number}" for number in range(count)]
+
+
+def epoch_of(address: str, topic: str, version: int = 7) -> int:
+    def find() -> Any:
+        found = try_call(address, METADATA, version, topics=[{"name": topic}])
+        return found and [each for each in found.topics[0].partitions if each.error == 0]
+    return int(until(f"{topic} has a leader", find)[0].epoch)
+
+
+def await_later_second(epoch: int) -> None:
+    """Leaders that begin within one second share an epoch."""
+    until("the clock has passed the epoch", lambda: time.time() - YEAR_2020 > epoch + 1)
+
+
+def check_epoch_end(address: str, topic: str, asked: int, epoch: int, end: int) -> None:
+    with WireClient(address) as client:
+        for version in range(5):
+            found = client.call_partition(OFFSET_FOR_LEADER_EPOCH, version, topic, epoch=asked)
+            must(f"in version {version}, the answer for epoch {asked} is epoch {epoch}, which ends at {end}",
+                 (found.error, getattr(found, "epoch", epoch), found.end) == (0, epoch, end), found)
+
+
+def fetched_epochs(client: WireClient, topic: str, end: int) -> list[int]:
+    """@returns the epoch of each record"""
+    epochs: list[int] = []
+    while len(epochs) < end:
+        found = client.call_partition(FETCH, 11, topic, offset=len(epochs))
+        must("the fetch succeeds", found.error == 0, found)
+        epochs += [each.epoch for each in batch_headers(found.records) for offset in each.offsets if offset >= len(epochs)]
+    return epochs
+
+
+def recreate(node: KafkaNode, topic: str) -> None:
+    admin = AdminClient({"bootstrap.servers": node.address})
+    admin.delete_topics([topic], operation_timeout=60)[topic].result()
+    create_topic(node.address, topic)
+
+
+def an_idempotent_producer_outlives_its_topic(node: KafkaNode) -> None:
+    create_topic(node.address, "again")
+    errors: list[Any] = []
+    sender = Producer({"bootstrap.servers": node.address, "enable.idempotence": True, "log_level": 0, "batch.num.messages": 2})
+    for value in "before", "after":
+        recreate(node, "again")
+        for each in numbered(value, 10):
+            sender.produce("again", each, on_delivery=lambda error, _: errors.append(error))
+        must("every record is answered", sender.flush(TIMEOUT) == 0)
+    must("every record is confirmed", errors == [None] * 20, errors)
+    stored = node.waybill.call("consume", "again", "--group", "check", "--max", "10").split()
+    must("the new topic has its records in order", stored == numbered("after", 10), stored)
+
+
+def an_unknown_producer_starts_at_the_lowest_sequence_that_it_repeats(node: KafkaNode) -> None:
+    create_topic(node.address, "midway")
+    with WireClient(node.address) as client:
+        producer = client.producer_id()
+
+        def send(*sequences: int) -> list[tuple[int, int]]:
+            return [client.produce("midway", batch(b"x", producer, 0, each)) for each in sequences]
+        found = send(7, 8, 8)
+        must("none is stored while the lowest is not repeated", found == [(NOT_ENOUGH_REPLICAS, -1)] * 3, found)
+        found = send(7, 8, 7)
+        must("then they are stored, and only once", found == [(0, 0), (0, 1), (0, 0)], found)
+        must("a gap is still refused", send(10)[0][0] in (NOT_ENOUGH_REPLICAS, OUT_OF_ORDER))
+
+
+def every_api_has_the_leaders_epoch(node: KafkaNode) -> None:
+    began = int(time.time()) - YEAR_2020
+    produce(node.address, "epochs", numbered("first", 3))
+    epoch = epoch_of(node.address, "epochs")
+    must("the epoch is the time in seconds since 2020", began - 600 <= epoch <= time.time() - YEAR_2020 + 600, epoch)
+    must("later versions of Metadata agree", [epoch_of(node.address, "epochs", each) for each in (8, 9)] == [epoch] * 2)
+    with WireClient(node.address) as client:
+        must("fetched batches have it", fetched_epochs(client, "epochs", 3) == [epoch] * 3)
+        for version in range(4, 8):
+            for when, offset in (-1, 3), (-2, 0), (0, 0):
+                found = client.call_partition(LIST_OFFSETS, version, "epochs", time=when)
+                must(f"ListOffsets {version} has it for the time {when}", (found.offset, found.epoch) == (offset, epoch), found)
+        for commit, fetch, stored in (6, 5, epoch), (5, 5, -1), (7, 6, epoch), (8, 7, epoch):
+            must("the commit succeeds", client.commit("billing", "epochs", 2, commit, epoch) == 0)
+            found = client.position("billing", "epochs", fetch)
+            must(f"OffsetCommit {commit} stores the epoch {stored}", (found.offset, found.epoch) == (2, stored), found)
+
+
+def a_request_with_another_epoch_is_refused(node: KafkaNode) -> None:
+    epoch = epoch_of(node.address, "epochs")
+    with WireClient(node.address) as client:
+        for api, versions in (FETCH, range(9, 13)), (LIST_OFFSETS, range(4, 8)), (OFFSET_FOR_LEADER_EPOCH, range(2, 5)):
+            for version in versions:
+                codes = [client.call_partition(api, version, "epochs", current_epoch=each, epoch=epoch).error
+                         for each in (-1, epoch, epoch - 1, epoch + 1)]
+                must(f"API {api.key} version {version} checks the epoch",
+                     codes == [0, 0, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH], codes)
+
+
+def a_restart_begins_an_epoch_and_keeps_the_earlier_one(node: KafkaNode) -> None:
+    first = epoch_of(node.address, "epochs")
+    check_epoch_end(node.address, "epochs", first, first, 3)
+    node.kill()
+    await_later_second(first)
+    node.start()
+    produce(node.address, "epochs", numbered("second", 2))
+    second = epoch_of(node.address, "epochs")
+    must("the epoch rises", second > first, (first, second))
+    check_epoch_end(node.address, "epochs", first, first, 3)
+    check_epoch_end(node.address, "epochs", second, second, 5)
+    check_epoch_end(node.address, "epochs", second + 1, -1, -1)
+    with WireClient(node.address) as client:
+        epochs = fetched_epochs(client, "epochs", 5)
+        must("records keep the epoch that stored them", epochs == [first] * 3 + [second] * 2, epochs)
+        must("so does a position", client.position("billing", "epochs").epoch == first)
+
+
+def a_restore_ends_the_epoch_where_the_backup_ends(node: KafkaNode) -> None:
+    produce(node.address, "restored", numbered("saved", 5))
+    saved = epoch_of(node.address, "restored")
+    node.waybill.call("backup", "run", node.work / "backup")
+    produce(node.address, "restored", numbered("lost", 5))
+    node.stop()
+    await_later_second(saved)
+    node.start()
+    produce(node.address, "restored", numbered("lost too", 5))
+    lost = epoch_of(node.address, "restored")
+    node.stop()
+    await_later_second(lost)
+    shutil.rmtree(node.work / "data")
+    node.waybill.call("restore", node.work / "backup", "--into", node.work / "data")
+    node.start()
+    produce(node.address, "restored", numbered("new", 20))
+    current = epoch_of(node.address, "restored")
+    must("the epochs rise", saved < lost < current, (saved, lost, current))
+    for asked in saved, lost:
+        check_epoch_end(node.address, "restored", asked, saved, 5)
+    check_epoch_end(node.address, "restored", current, current, 25)
+
+
+def unread(node: KafkaNode, topic: str) -> int:
+    return int(node.waybill.objects("group", "list", topic)[0]["partitions"][0]["ready"])
+
+
+def a_commit_beyond_the_end_skips_no_later_record(node: KafkaNode) -> None:
+    produce(node.address, "ahead", numbered("old", 10))
+    with WireClient(node.address) as client:
+        must("the commit succeeds", client.commit("billing", "ahead", 60) == 0)
+        must("it is returned unchanged", client.position("billing", "ahead").offset == 60)
+        for count in 5, 65:
+            produce(node.address, "ahead", numbered("new", count - unread(node, "ahead")))
+            found = client.position("billing", "ahead")
+            must("with new records, it is the end at the time of the commit", found.offset == 10, found)
+            must("they are unread", unread(node, "ahead") == count)
+
+
+def a_negative_commit_is_stored_and_settles_nothing(node: KafkaNode) -> None:
+    """kafkajs resets a position by committing -2 or -1, and reading that back."""
+    produce(node.address, "reset", numbered("old", 10))
+    with WireClient(node.address) as client:
+        for offset in 2, -1, -2:
+            must(f"a commit of {offset} succeeds", client.commit("billing", "reset", offset) == 0)
+            must("it is returned", client.position("billing", "reset").offset == offset)
+            must("no further record is settled", unread(node, "reset") >= 8)
+    node.kill()
+    node.start()
+    with WireClient(node.address) as client:
+        must("it outlasts a crash", client.position("billing", "reset").offset == -2)
+        must("the group goes on", client.commit("billing", "reset", 7) == 0 and unread(node, "reset") == 3)
+
+
+def roll_back(node: KafkaNode, topic: str, number: int) -> None:
+    receipts = node.waybill.call("publish", topic, "--body", "undone", "--prepare", f"shop/{topic}-{number}")
+    node.waybill.call("transaction", "rollback", lines=receipts.splitlines())
+
+
+def rolled_back_messages_are_no_lag(node: KafkaNode) -> None:
+    produce(node.address, "undone", ["kept"])
+    with WireClient(node.address) as client:
+        client.commit("billing", "undone", 1)
+        client.commit("behind", "undone", 0)
+        for number in range(2):
+            roll_back(node, "undone", number)
+        found = [client.position(each, "undone").offset for each in ("billing", "behind")]
+        must("only a position directly before them moves behind them", found == [3, 0], found)
+        for version in 11, 12:
+            headers = list(batch_headers(client.call_partition(FETCH, version, "undone", offset=1).records))
+            must("a control batch takes a consumer past them",
+                 headers and all(each.is_control for each in headers) and headers[-1].offsets[-1] == 2, headers)
+
+
+def rollbacks_are_no_errors_for_librdkafka(node: KafkaNode) -> None:
+    produce(node.address, "followed", ["first"])
+    with contextlib.closing(consumer(node.address, "billing", {"enable.partition.eof": True, "log_level": 0})) as reader:
+        reader.assign([TopicPartition("followed", 0, 0)])
+        take(reader, 1)
+        for end in range(1, 16):
+            event = next_event(reader)
+            must(f"after {end - 1} rollbacks, the consumer only reaches the end",
+                 event.error() and event.error().code() == KafkaError._PARTITION_EOF, event.error() or event.value())
+            roll_back(node, "followed", end)
+        next_event(reader)
+        produce(node.address, "followed", ["last"])
+        must("it gets the next record", take(reader, 1)[0].value() == b"last")
+
+
+def a_forced_leader_makes_groups_start_again_from_their_commits(binaries: Path) -> None:
+    with own_cluster(binaries, 3) as cluster:
+        cluster.start()
+        stale, held = cluster.nodes[2], [TopicPartition("orders", 0)]
+        cluster.call("topic", "create", "orders", "--keep", "1d")
+        options = {"log_level": 0, "reconnect.backoff.max.ms": 500, "session.timeout.ms": 120_000}
+        with contextlib.closing(consumer(cluster.address, "billing", options)) as reader:
+            reader.subscribe(["orders"])
+            produce(cluster.address, "orders", numbered("common", 10))
+            take(reader, 10)
+            until("the consumer commits", lambda: try_commit(reader, "orders", [0], 10))
+            with WireMember(coordinator_of(stale.address, "watch"), "watch", ["orders"]) as member:
+                must("a member of another group joins", member.join_alone() == 0)
+            common = epoch_of(cluster.leader("orders").address, "orders")
+            stale.stop()
+            produce(cluster.address, "orders", numbered("lost", 50), {"log_level": 0})
+            take(reader, 50)
+            reader.pause(held)
+            lost = epoch_of(cluster.nodes[0].address, "orders")
+            for node in cluster.nodes[:2]:
+                node.process.kill()
+            for node in cluster.nodes[:2]:
+                node.process.wait()
+                shutil.rmtree(node.work / "data")
+            cluster.start()
+            until("the stale replica is forced to lead",
+                  lambda: cluster.try_call("partition", "force-leader", "orders", "0", stale.name, "--yes-lose-data")[0] == 0)
+            produce(cluster.address, "orders", numbered("new", 80))
+            leader = cluster.leader("orders")
+            must("the epoch rises", epoch_of(leader.address, "orders") > lost)
+            for asked in common, lost:
+                with WireClient(leader.address) as client:
+                    found = client.call_partition(OFFSET_FOR_LEADER_EPOCH, 4, "orders", epoch=asked)
+                must("the earlier epochs end where the logs part", (found.error, found.end) == (0, 10), found)
+            until("the members of the topic's groups are removed", lambda: UNKNOWN_MEMBER_ID == try_call(
+                coordinator_of(stale.address, "watch"), HEARTBEAT, 0, **member.identity).error)
+            reader.resume(held)
+            missing = {each.encode() for each in numbered("new", 80)}
+
+            def has_all() -> bool:
+                missing.difference_update(each.value() for each in reader.consume(100, 0.1))
+                return not missing
+            until("librdkafka gets every new record", has_all, details=lambda: sorted(missing))
+        audit_passes(cluster)
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    with kafka_node(binaries) as node:
+        run_cases(node, an_unknown_producer_starts_at_the_lowest_sequence_that_it_repeats,
+                  an_idempotent_producer_outlives_its_topic, every_api_has_the_leaders_epoch,
+                  a_request_with_another_epoch_is_refused, a_restart_begins_an_epoch_and_keeps_the_earlier_one,
+                  a_commit_beyond_the_end_skips_no_later_record, a_negative_commit_is_stored_and_settles_nothing,
+                  rolled_back_messages_are_no_lag, rollbacks_are_no_errors_for_librdkafka,
+                  a_restore_ends_the_epoch_where_the_backup_ends)
+    run_each(binaries, a_forced_leader_makes_groups_start_again_from_their_commits)
+
+
+if __name__ == "__main__":
+    main()
