@@ -130,6 +130,7 @@ add_library(waybill_actors STATIC
   node/version_keeper.cpp node/backup_service.cpp session/backup_calls.cpp
   partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp session/edge_survey.cpp
   session/user_id_check.cpp session/producer_checks.cpp session/fetch_calls.cpp
+  session/kafka_intake.cpp partition_loads.cpp
   node/record_reader.cpp partition/leading/fetch_host.cpp)
 target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping CAF::core
                       PRIVATE waybill_amqp_rules waybill_kafka_records waybill_tls zookeeper::zookeeper_mt)

@@ -47,6 +47,8 @@ class peer_board;
 [[nodiscard]] std::shared_ptr<peer_board> make_peer_board();
 class backlog_board;
 [[nodiscard]] std::shared_ptr<backlog_board> make_backlog_board();
+class partition_loads;
+[[nodiscard]] std::shared_ptr<partition_loads> make_partition_loads();
 
 struct node_context {
   node_context(limits l, std::string name, process_id p, std::shared_ptr<store> s)
@@ -75,6 +77,7 @@ struct node_context {
   partition_bell bell;
   const std::shared_ptr<peer_board> peers = make_peer_board();
   const std::shared_ptr<backlog_board> backlogs = make_backlog_board();
+  const std::shared_ptr<partition_loads> loads = make_partition_loads();
   /// The figures that the parts of the node report. May be replaced only before the actors start.
   std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
   /// Bytes of entries that wait for the disk: counted by the leader that hands them to the storage

@@ -35,7 +35,7 @@
   X(node_greeting, 4)                                                                              \
   /* publishing */                                                                                 \
   X(publish_request, 12, 10)                                                                       \
-  X(publish_outcome, 8, 6)                                                                         \
+  X(publish_outcome, 9, 6, 8)                                                                      \
   X(opened_here, 3)                                                                                \
   /* consuming */                                                                                  \
   X(join_request, 12, 6, 10)                                                                       \
@@ -46,8 +46,8 @@
   X(taken_message, 3)                                                                              \
   X(settle_request, 8, 7)                                                                          \
   X(settle_outcome, 3)                                                                             \
-  X(offset_request, 6, 5, 5)                                                                       \
-  X(group_position, 3)                                                                             \
+  X(offset_request, 7, 5, 5)                                                                       \
+  X(group_position, 4, 3, 3)                                                                       \
   /* transactions */                                                                               \
   X(transaction_decision, 3)                                                                       \
   X(decide_request, 2)                                                                             \

@@ -133,6 +133,7 @@ WAYBILL_LOCAL_MESSAGE(waybill::fetch_report)
 WAYBILL_LOCAL_MESSAGE(waybill::offset_query)
 WAYBILL_LOCAL_MESSAGE(waybill::time_search)
 WAYBILL_LOCAL_MESSAGE(waybill::found_offset)
+WAYBILL_LOCAL_MESSAGE(waybill::ticket_ptr)
 #undef WAYBILL_LOCAL_MESSAGE
 
 CAF_ERROR_CODE_ENUM(waybill::ec, "waybill")

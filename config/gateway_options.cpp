@@ -51,6 +51,11 @@ void add_kafka(std::vector<option>& to) {
       "kafka.auto-create",
       "Whether a topic is created when a Kafka client that may manage it first uses it.",
       [](auto& in) -> auto& { return in.kafka.auto_create; }));
+  to.push_back(toggle(
+      "kafka.enforce-max-message-bytes",
+      "Whether a Kafka client's batch is refused if it is larger than its topic's "
+      "max.message.bytes.",
+      [](auto& in) -> auto& { return in.kafka.enforce_max_message_bytes; }));
 }
 
 } // namespace waybill::option_kinds

@@ -170,9 +170,10 @@ void add_delivery_bounds(keys& to) {
                                       "The key that has been idle longest is forgotten, so its "
                                       "next message may go to another consumer.",
                                       none));
-  to.push_back(count<g, &m::groups_max>("delivery.groups-max", "groups", {1, 100'000},
-                                        "Maximum groups per partition.",
-                                        "Further groups are refused with limit_reached.", near));
+  to.push_back(count<g, &m::groups_max>(
+      "delivery.groups-max", "groups", {1, 100'000},
+      "Maximum groups per partition; with Kafka's groups, 50 times as many.",
+      "Further groups are refused with limit_reached.", near));
   to.push_back(count<g, &m::consumers_max>("delivery.consumers-max", "consumers", {1, 1'000'000},
                                            "Maximum consumers per group and partition.",
                                            "Further consumers are refused with limit_reached.",

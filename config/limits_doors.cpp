@@ -152,10 +152,11 @@ void add_kafka(keys& to) {
                                            "The fetch returns what there is.", none));
   to.push_back(count<g, &m::members_max>(
       "kafka.members-max", "members", {1, 100'000}, "Maximum members per Kafka group.",
-      "Further members are refused with GROUP_MAX_SIZE_REACHED.", answered));
+      "Further members are refused with GROUP_MAX_SIZE_REACHED.", near));
   to.push_back(count<g, &m::groups_max>(
-      "kafka.groups-max", "groups", {1, 1'000'000}, "Maximum number of Kafka groups.",
-      "Further groups are refused with POLICY_VIOLATION.", answered));
+      "kafka.groups-max", "groups", {1, 1'000'000},
+      "Maximum number of Kafka groups that have members.",
+      "Members of further groups are refused with POLICY_VIOLATION.", near));
 }
 
 } // namespace waybill::limit_table

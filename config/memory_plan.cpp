@@ -135,7 +135,9 @@ void set_limits(node_memory& of, const limits& fitted) {
   of.read_ahead->limit = bound / 16;
   of.deliveries->limit = bound / 16;
   of.calls->limit = bound / 16;
+  of.producers->limit = bound / 16;
   of.sockets->limit = bound / 32;
+  of.unpacking->limit = bound / 32;
 }
 
 } // namespace waybill

@@ -145,9 +145,11 @@ struct GroupRecord {
   unfetched @10 :List(OffsetRange);   # for commit: the part of `purged` that it discards
   items @11 :List(UInt64);            # of the trash, for restore and release
   exit @12 :UInt8;    # for release: 0 expired, 1 restored, 2 emptied, 3 evicted, 4 limit
+  leaderEpoch @13 :Int32 = -1;        # for commit: as in GroupPosition
 }
 
 struct ProducerRecord {
+  # Under the name of Kafka's producers: only the `instance` most recently used ones are remembered.
   producer @0 :Text;
   opened @1 :UInt64;
   instance @2 :UInt64;
@@ -338,6 +340,7 @@ struct GroupPosition {
   offset @0 :UInt64;
   metadata @1 :Data;
   fence @2 :UInt64;
+  leaderEpoch @3 :Int32 = -1;   # of the last record that was read, as the client has named it
 }
 
 struct GroupState {

@@ -48,7 +48,7 @@ set(WAYBILL_BUSY_TESTS ${WAYBILL_PARALLEL_TESTS} debian_packages storage_faults_
 set(WAYBILL_SLOW_TESTS
   storage_faults_test client_test rudeness_test limits_test transfer_test coordinator_test
   operations lost amqp_examples outbox_test ends_postgresql_commands debian_packages kafka_failover
-  kafka_group_cluster)
+  kafka_group_cluster kafka_backpressure kafka_group_scale)
 
 # A renamed test must not leave its tier unnoticed.
 function(waybill_check_tiers)

@@ -44,6 +44,15 @@ void connection_registry::set_members(const std::string& group, group_members me
     members_[group] = std::move(members);
 }
 
+std::vector<std::string> connection_registry::groups_with_members(const std::string& topic) const {
+  const std::lock_guard lock{guard_};
+  std::vector<std::string> names;
+  for (const auto& [group, each] : members_)
+    if (each.counts.contains(topic))
+      names.push_back(group);
+  return names;
+}
+
 std::uint32_t connection_registry::member_count(const std::string& topic,
                                                 const std::string& group) const {
   const std::lock_guard lock{guard_};

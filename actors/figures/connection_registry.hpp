@@ -26,6 +26,7 @@ public:
   [[nodiscard]] std::uint64_t size() const;
 
   void set_members(const std::string& group, group_members members);
+  [[nodiscard]] std::vector<std::string> groups_with_members(const std::string& topic) const;
   [[nodiscard]] std::uint32_t member_count(const std::string& topic,
                                            const std::string& group) const;
 

@@ -401,14 +401,16 @@ private:
 
   void memory() {
     const auto& all = *board_.memory;
-    const std::array<std::pair<std::string_view, const memory_pool*>, 7> pools{
+    const std::array<std::pair<std::string_view, const memory_pool*>, 9> pools{
         {{"publishes", all.publishes.get()},
          {"calls", all.calls.get()},
          {"sockets", all.sockets.get()},
          {"batches", all.batches.get()},
          {"uncommitted", all.uncommitted.get()},
          {"read_ahead", all.read_ahead.get()},
-         {"deliveries", all.deliveries.get()}}};
+         {"deliveries", all.deliveries.get()},
+         {"unpacking", all.unpacking.get()},
+         {"producers", all.producers.get()}}};
     one("waybill_memory_max_bytes", gauge,
         "memory.bytes-max: the limit for all caches and buffers.", frame_.bounds.memory.bytes_max);
     to_.begin("waybill_memory_pool_used_bytes", gauge, "Memory in use, by kind of buffer.");

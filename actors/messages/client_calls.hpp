@@ -28,7 +28,9 @@ using producer_session_actor = publisher_actor::extend<
     // Likewise, but no consumer gets a message of the batch before its transaction is committed.
     caf::reacts_to<atom::prepare, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
     caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
-    caf::reacts_to<atom::tick>>;
+    caf::reacts_to<atom::tick>,
+    // From itself, while batches of a Kafka client wait for room.
+    caf::reacts_to<atom::publish>>;
 
 /// CONSUMER SESSION: one subscription of one client.
 using consumer_session_actor = receiver_actor::extend<
@@ -288,12 +290,14 @@ struct group_offset_call {
   std::uint32_t partition = 0;
   offset_request request{};
 };
-/// The next three calls are answered `not_leader` for a partition that another node leads.
+/// The next three calls are answered `not_leader` for a partition that another node leads. If they
+/// name an earlier leader epoch than the partition has, `fenced`; if a later one, `out_of_order`.
 struct find_offset_call {
   using answer = found_offset;
   std::string topic;
   std::uint32_t partition = 0;
   offset_query query{};
+  std::int32_t leader_epoch = -1;
 };
 /// Answered with the new log start. @errors `bad_argument`: beyond the log's end
 struct delete_records_call {
@@ -321,6 +325,7 @@ struct fetch_call {
     message_offset from{};
     std::uint64_t bytes_max = 0;
     topic_id id{}; ///< as in `delete_topic_call`
+    std::int32_t leader_epoch = -1;
   };
   std::vector<part> parts{};
   std::uint64_t bytes_min = 0, bytes_max = 0;
@@ -328,6 +333,7 @@ struct fetch_call {
   std::string client{};              ///< for traces
   bool accepts_empty_batches = true; ///< which cover a gap at the end
   bool accepts_zstd = true;
+  bool accepts_control_batches = false; ///< which cover that gap instead
 };
 /// The trash of topics and of their partitions.
 struct trash_view {

@@ -17,6 +17,9 @@
 
 namespace waybill {
 
+class batch_ticket;
+using ticket_ptr = std::shared_ptr<batch_ticket>;
+
 using publish_outcomes = std::vector<publish_outcome>;
 
 /// Where a leader's answers to publishes go: a producer session.
@@ -129,6 +132,8 @@ using partition_leader_actor = audited_actor::extend<
     // Likewise, from a partition supervisor that is about to delete the topic. An empty partition
     // then refuses publishes for a few seconds.
     caf::replies_to<atom::remove>::with<partition_contents>,
+    // From a producer session of this node: a batch that has waited for room.
+    caf::reacts_to<atom::publish, publisher_actor, publish_request, ticket_ptr>,
     // From a follower.
     caf::reacts_to<atom::stored, replica_answer>,
     // Likewise, now and then.

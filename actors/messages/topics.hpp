@@ -35,6 +35,7 @@ struct topic_view {
     bool out_of_service = false;
     std::string node{};    ///< the leader's
     std::string clients{}; ///< HOST:PORT: where that node has clients connect; empty: not known
+    epoch leading{};       ///< of the leader
   };
   std::vector<place> partitions;
   kafka_topic_options kafka{};

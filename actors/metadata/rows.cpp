@@ -117,19 +117,19 @@ std::string merge_brokers(const std::string& own, const std::string& theirs) {
 }
 
 record_facts group_facts(std::string_view key, std::string_view text) {
-  return kafka::decode_group(text) ? record_facts{id_of_name(key)} : record_facts{};
+  return kafka::decode_group_head(text) ? record_facts{id_of_name(key)} : record_facts{};
 }
 
 /// Members join again by themselves. The owner stays, so that a running one keeps its group.
 std::string group_essence(const std::string& text) {
-  const auto group = kafka::decode_group(text).value_or(kafka::group_state{});
+  const auto group = kafka::decode_group_head(text).value_or(kafka::group_state{});
   return kafka::encode_group({group.id, group.protocol_type, group.topics, group.owner});
 }
 
 std::string merge_groups(const std::string& own, const std::string& theirs) {
-  auto group = kafka::decode_group(theirs).value_or(kafka::group_state{});
+  auto group = kafka::decode_group_head(theirs).value_or(kafka::group_state{});
   const auto count = group.topics.size();
-  group.topics.merge(kafka::decode_group(own).value_or(kafka::group_state{}).topics);
+  group.topics.merge(kafka::decode_group_head(own).value_or(kafka::group_state{}).topics);
   return group.topics.size() == count ? theirs : kafka::encode_group(group);
 }
 

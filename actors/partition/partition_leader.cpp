@@ -368,6 +368,10 @@ auto partition_leader_state::messages_of_trash() {
         return by<found_offset>(served_.fetches(now()), &fetch_handler::discard, before, how);
       },
       [this](atom::remove) { return contents_to_delete(); },
+      [this](atom::publish, const publisher_actor& from, const publish_request& request,
+             const ticket_ptr& ticket) {
+        clients_.publish(served_.producers(now()), from, request, ticket);
+      },
   };
 }
 

@@ -8,6 +8,7 @@
 #include "config/lent_thread.hpp"
 #include "storage/checkpoint_codec.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/memory_pool.hpp"
 
 namespace waybill {
 
@@ -62,6 +63,7 @@ public:
         [this](atom::follow, const follow_request& call) { return follow(call); },
         [this](atom::replicate, const replication& message) {
           rules_.replicate(message, now_of(*self_));
+          producer_memory_.resize(rules_.state() ? rules_.state()->producer_bytes() : 0);
         },
         [this](atom::install, const install_piece& piece) { return install(piece); },
         [this](atom::basis) { return basis(); },
@@ -219,6 +221,7 @@ private:
   partition_leader_actor leader_;
   books_mark newest_mark_; ///< without parts: there was none yet
   checkpoint_parts parts_;
+  memory_reservation producer_memory_{memory_account{args_.node->figures->memory->producers}};
 };
 
 static replica_follower_actor::behavior_type replica_follower(

@@ -337,12 +337,7 @@ struct admin_session_state : admin_letter_calls {
   }
   void operator()(call_id call, const find_offset_call& what) {
     with_topic(call, what.topic, [this, call, what](const topic_view& found) {
-      if (const auto why = not_led_here(*this, found, what.partition))
-        return answer(call, *why);
-      auto query = what.query;
-      query.ignores_times = found.kafka.fetch_ignores_times;
-      const auto& leader = found.partitions[what.partition].leader;
-      forward(call, what, self->request(leader, patience(), atom::fetch_v, query));
+      find_offset(*this, call, found, what);
     });
   }
   void operator()(call_id call, const delete_records_call& what) {

@@ -4,6 +4,7 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/filter/header_reader.hpp"
+#include "actors/rules/kafka/leader_epochs.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/request_names.hpp"
@@ -21,6 +22,8 @@ constexpr milliseconds topics_valid_for{1'000};
 constexpr milliseconds gap_search_max{5'000};
 /// Of one read, which holds the reader's thread and as much memory again.
 constexpr std::uint64_t read_bytes_max = 2U << 20U;
+/// Of a read while unread responses fill the memory.
+constexpr std::uint64_t read_bytes_min = 32U << 10U;
 
 /// None: the producer's.
 std::optional<kafka::codec> codec_of(const topic_view& topic) {
@@ -78,6 +81,15 @@ result<kafka::encoded_batch> encode_visible(const entry& e, const fetch_result& 
   return encoded;
 }
 
+/// @pre this node leads the partition
+std::optional<failure> wrong_epoch(const topic_view::place& partition, std::int32_t named) {
+  const auto own = kafka::leader_epoch_of(partition.leading);
+  if (named < kafka::own_epochs_from || own < 0 || named == own)
+    return std::nullopt;
+  return failure{named < own ? ec::fenced : ec::out_of_order,
+                 "the partition has another leader epoch: ask for the metadata again"};
+}
+
 } // namespace
 
 std::optional<failure> not_led_here(const admin_calls& session, const topic_view& topic,
@@ -92,6 +104,26 @@ std::optional<failure> not_led_here(const admin_calls& session, const topic_view
   return failure{ec::not_leader, "this node does not lead " +
                                      partition_text(topic.name, partition) +
                                      ": ask for the metadata again"};
+}
+
+void find_offset(admin_calls& session, call_id call, const topic_view& topic,
+                 const find_offset_call& request) {
+  if (const auto why = not_led_here(session, topic, request.partition))
+    return session.answer(call, *why);
+  const auto& place = topic.partitions[request.partition];
+  if (const auto why = wrong_epoch(place, request.leader_epoch))
+    return session.answer(call, *why);
+  auto query = request.query;
+  query.ignores_times = topic.kafka.fetch_ignores_times;
+  when_answered<found_offset>(
+      session.self->request(place.leader, session.patience(), atom::fetch_v, query),
+      [&session, call, query, leading = place.leading](result<found_offset> found) {
+        if (!found)
+          return session.answer(call, found.error());
+        if (found->offset && query.what != offset_query::kind::epoch_end)
+          found->leader_epoch = kafka::leader_epoch_of(leading);
+        session.answer(call, *std::move(found));
+      });
 }
 
 // ---- Events -------------------------------------------------------------------------------------
@@ -112,10 +144,17 @@ void fetch_calls::fetch(call_id call, const fetch_call& request) {
                    std::make_shared<memory_reservation>(*memory_)});
   active_->request.bytes_max = std::min(request.bytes_max, node.bounds.kafka.fetch_bytes_max);
   active_->answer.resize(request.parts.size());
-  for (auto place = fetches_++; const auto& each : request.parts) {
-    active_->parts.push_back({each.from});
-    active_->queue.push_back(static_cast<std::uint32_t>(place++ % request.parts.size()));
+  // The partition goes first that has waited longest, whether or not the client rotates its list.
+  const auto before = std::exchange(served_, {});
+  for (const auto& each : request.parts) {
+    const auto key = hash_of(each.topic).low + each.partition;
+    const auto found = before.find(key);
+    served_[key] = found == before.end() ? 0 : found->second;
+    active_->queue.push_back(static_cast<std::uint32_t>(active_->parts.size()));
+    active_->parts.push_back({each.from, key});
   }
+  std::ranges::stable_sort(
+      active_->queue, {}, [this](std::uint32_t part) { return served_[active_->parts[part].key]; });
   proceed();
 }
 
@@ -189,6 +228,26 @@ std::uint64_t fetch_calls::room_for(std::uint32_t part) const {
   return active_->bytes == 0 ? std::max<std::uint64_t>(room, 1) : room;
 }
 
+/// Responses that other clients leave unread make a read smaller, but do not prevent it. Its first
+/// record may have any size, so even that ends at twice the pool's limit.
+std::uint64_t fetch_calls::reserve_read(std::uint32_t part) {
+  auto& fetch = *active_;
+  fetch.read_bytes = UINT64_MAX;
+  auto bytes = std::min(room_for(part), read_bytes_max);
+  while (!fetch.memory->try_resize(fetch.bytes + 2 * bytes)) {
+    if (bytes <= read_bytes_min) {
+      const auto& pool = memory_->pool();
+      fetch.is_due |= fetch.bytes > 0;
+      if (fetch.bytes > 0 || pool.used / 2 > pool.limit)
+        return 0; // the client gets the watermarks, and asks again
+      fetch.memory->resize(2 * bytes);
+      return fetch.read_bytes = bytes;
+    }
+    fetch.read_bytes = bytes /= 2;
+  }
+  return bytes;
+}
+
 void fetch_calls::ask(std::uint32_t part, const topic_ptr& topic) {
   auto& fetch = *active_;
   const auto& asked = fetch.request.parts[part];
@@ -196,10 +255,12 @@ void fetch_calls::ask(std::uint32_t part, const topic_ptr& topic) {
     return fail(part, {ec::unknown_topic, "the topic \"" + asked.topic + "\" was deleted"});
   if (const auto why = not_led_here(session_, *topic, asked.partition))
     return fail(part, *why);
-  auto bytes = std::min(room_for(part), read_bytes_max);
-  if (!fetch.memory->try_resize(fetch.bytes + 2 * bytes))
-    bytes = 0; // the client gets the watermarks, and asks again after its wait
+  const auto& place = topic->partitions[asked.partition];
+  if (const auto why = wrong_epoch(place, asked.leader_epoch))
+    return fail(part, *why);
+  const auto bytes = reserve_read(part);
   auto& state = fetch.parts[part];
+  state.leader_epoch = kafka::leader_epoch_of(place.leading);
   state.wake = std::make_shared<const std::function<void()>>(
       [self = session_.self->address(), call = fetch.call, part] {
         caf::anon_send(caf::actor_cast<admin_session_actor>(self), atom::changed_v, call, part);
@@ -207,7 +268,7 @@ void fetch_calls::ask(std::uint32_t part, const topic_ptr& topic) {
   fetch.is_asking = true;
   when_answered<fetch_result>(
       session_.self->request(
-          topic->partitions[asked.partition].leader, session_.patience(), atom::fetch_v,
+          place.leader, session_.patience(), atom::fetch_v,
           fetch_request{state.next, bytes, topic->kafka.fetch_ignores_times, state.wake}),
       [this, part, topic](const result<fetch_result>& found) {
         active_->is_asking = false;
@@ -231,16 +292,18 @@ void fetch_calls::take(std::uint32_t part, const topic_view& topic, const fetch_
   answer.is_out_of_range = found.is_out_of_range && answer.records == 0;
   const auto from = std::exchange(state.next, found.next);
   const auto codec = codec_of(topic);
+  const auto bytes_before = fetch.bytes;
   fetch_report report;
   for (const auto& e : found.entries) {
+    const auto allowed = fetch.read_bytes - std::min(fetch.read_bytes, fetch.bytes - bytes_before);
     const auto encoded = encode_visible(e, found, topic,
-                                        {e.first_offset,
-                                         e.stamped,
-                                         {},
-                                         room_for(part),
-                                         fetch.bytes == 0,
-                                         codec,
-                                         fetch.request.accepts_zstd},
+                                        {.first_offset = e.first_offset,
+                                         .stamped = e.stamped,
+                                         .bytes_max = std::min(room_for(part), allowed),
+                                         .takes_first = fetch.bytes == 0,
+                                         .compression = codec,
+                                         .accepts_zstd = fetch.request.accepts_zstd,
+                                         .leader_epoch = kafka::leader_epoch_of(e.written)},
                                         report.offsets);
     if (!encoded) {
       state.next = std::max(from, e.first_offset);
@@ -258,6 +321,7 @@ void fetch_calls::take(std::uint32_t part, const topic_view& topic, const fetch_
     }
   }
   if (!report.offsets.empty()) {
+    served_[state.key] = ++answers_;
     report.client = traced_client(fetch.request.client);
     caf::anon_send(topic.partitions[fetch.request.parts[part].partition].leader, atom::fetch_v,
                    std::move(report));
@@ -285,7 +349,10 @@ void fetch_calls::finish() {
     const offset_range passed{fetch->request.parts[part].from, fetch->parts[part].next};
     if (answer.records == 0 && passed.first < passed.end && answer.why.code == ec::none &&
         !answer.is_out_of_range && fetch->request.accepts_empty_batches)
-      answer.batches.push_back(kafka::encode_gap(passed));
+      answer.batches.push_back(
+          fetch->request.accepts_control_batches
+              ? kafka::encode_marker(passed.end, fetch->parts[part].leader_epoch)
+              : kafka::encode_gap(passed));
     answer.memory = fetch->memory;
   }
   session_.answer(fetch->call, std::move(fetch->answer));

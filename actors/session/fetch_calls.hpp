@@ -13,6 +13,9 @@ namespace waybill {
 /// Why this node does not serve the partition to Kafka's clients; none: it leads it.
 [[nodiscard]] std::optional<failure> not_led_here(const admin_calls& session,
                                                   const topic_view& topic, std::uint32_t partition);
+/// Answers the call.
+void find_offset(admin_calls& session, call_id call, const topic_view& topic,
+                 const find_offset_call& request);
 
 class fetch_calls {
 public:
@@ -26,7 +29,9 @@ public:
 private:
   struct part_state {
     message_offset next{};
+    std::uint64_t key = 0; ///< in `served_`
     std::uint64_t bytes = 0;
+    std::int32_t leader_epoch = -1;
     bool is_queued = true;
     std::shared_ptr<const std::function<void()>> wake{};
   };
@@ -39,6 +44,7 @@ private:
     std::vector<fetched_partition> answer{};
     std::deque<std::uint32_t> queue{}; ///< parts to ask
     std::uint64_t bytes = 0;
+    std::uint64_t read_bytes = UINT64_MAX; ///< if memory is short: what the last read may add
     bool is_asking = false;
     bool is_due = false; ///< a part has failed or is full, so waiting is of no use
   };
@@ -48,6 +54,7 @@ private:
   void look_up(std::uint32_t part);
   void ask(std::uint32_t part, const topic_ptr& topic);
   [[nodiscard]] std::uint64_t room_for(std::uint32_t part) const;
+  [[nodiscard]] std::uint64_t reserve_read(std::uint32_t part);
   void take(std::uint32_t part, const topic_view& topic, const fetch_result& found);
   void fail(std::uint32_t part, const failure& why);
   void finish();
@@ -58,7 +65,9 @@ private:
   std::map<std::string, topic_ptr> topics_;
   milliseconds topics_expire_{};
   std::optional<milliseconds> next_tick_;
-  std::uint64_t fetches_ = 0; ///< rotates the first partition
+  std::uint64_t answers_ = 0;
+  /// For each partition of the last fetch, by a hash: `answers_` when it last had records.
+  std::map<std::uint64_t, std::uint64_t> served_;
   std::optional<memory_account> memory_;
 };
 

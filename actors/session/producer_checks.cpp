@@ -11,7 +11,8 @@ namespace {
 result<void> convert_records(publish_request& request, shared_bytes& batch,
                              const net_limits& limits, std::string_view user) {
   auto converted = kafka::convert(
-      batch.view(), {limits.batch_messages_max, limits.message_bytes_max, limits.batch_bytes_max});
+      batch.view(), {limits.batch_messages_max, limits.message_bytes_max, limits.batch_bytes_max},
+      static_cast<std::int64_t>(request.previous.value));
   if (!converted)
     return converted.error();
   batch = std::move(converted->batch);
@@ -37,7 +38,7 @@ net_limits limits_of_session(const limits& all, std::string_view producer) {
   auto own = limits_of_producer(all, producer);
   if (producer == kafka_producer) {
     own.batch_messages_max = all.kafka.batch_records_max;
-    own.in_flight_max = all.partitions.waiting_max; // one request has a batch for each partition
+    own.in_flight_max = UINT32_MAX; // the gateway holds further batches back
   }
   return own;
 }
@@ -55,6 +56,18 @@ result<void> complete_request(publish_request& request, shared_bytes& batch,
   request.timed = checked->timed;
   request.is_divisible = request.producer.starts_with(amqp::producer_prefix);
   return {};
+}
+
+result<std::string> changed_batch(std::string_view plain, const interception& answer,
+                                  batch_kind kind, const net_limits& limits) {
+  auto changed = with_headers(plain, answer.changed);
+  if (!changed)
+    return changed;
+  if (const auto fits = check_sent(*changed, kind, limits, {}); !fits)
+    return fits.error();
+  if (changed->size() > limits.batch_bytes_max)
+    return failure{ec::batch_too_large, "more than net.batch-bytes-max allows"};
+  return changed;
 }
 
 std::optional<failure> bad_opening(const open_producer_call& request, const node_context& node) {

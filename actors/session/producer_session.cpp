@@ -3,6 +3,8 @@
 
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/serving/opening_wait.hpp"
+#include "actors/session/interceptor_failures.hpp"
+#include "actors/session/kafka_intake.hpp"
 #include "actors/session/producer_checks.hpp"
 #include "actors/topic_leaders.hpp"
 #include "config/lent_thread.hpp"
@@ -38,6 +40,7 @@ struct producer_session_state {
     call_id call;
     std::uint32_t partition = 0, messages = 0;
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
+    ticket_ptr ticket{}; ///< of a Kafka client's batch, until the leader has it
   };
   std::map<std::uint64_t, asked> unanswered; ///< by question
   /// A batch that an interceptor is asked about. It goes to the leader after all earlier batches.
@@ -58,6 +61,8 @@ struct producer_session_state {
   bool looking = false;
   milliseconds opening_since{};
   std::optional<failure> last_refusal;
+  std::optional<kafka_intake> intake; ///< for a Kafka client, once it is open
+  bool is_retry_scheduled = false;
 
   [[nodiscard]] const std::string& topic_name() const { return args.producer.topic; }
   [[nodiscard]] bool is_kafka() const { return args.producer.name == kafka_producer; }
@@ -90,6 +95,8 @@ struct producer_session_state {
     confirms = found.confirms;
     partitioner = found.kafka.partitioner;
     places.resize(found.partitions.size());
+    if (is_kafka())
+      intake.emplace(*args.node, topic, args.producer.sender);
     if (args.producer.id != topic_id{} && args.producer.id != topic)
       return refuse({ec::unknown_topic, "the topic \"" + topic_name() +
                                             "\" on this node is not the one that was requested"});
@@ -276,6 +283,10 @@ struct producer_session_state {
       why = bad_prepare(*args.node, topic_name(), confirms);
     if (why)
       return turn_away(call, *why);
+    if (intake) {
+      intake->add({call, partition, std::move(batch), previous, now_of(*self).steady});
+      return admit_waiting();
+    }
     const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     const auto opened = places[partition].told.opened;
     publish_request request{next_question++, args.producer.name, opened, number, previous};
@@ -288,7 +299,35 @@ struct producer_session_state {
                        {ec::overloaded,
                         "the batches that are waiting for the " + interceptor->title() +
                             " have reached what net.connection-bytes-max allows; try again later"});
-    unanswered.emplace(request.question, asked{call, partition, request.messages});
+    forward({call, partition, request.messages}, std::move(request), std::move(batch));
+  }
+
+  void admit_waiting() {
+    const auto now = now_of(*self).steady;
+    while (offered_bytes < args.node->bounds.net.connection_bytes_max) {
+      auto next = intake->take(now);
+      if (!next)
+        break;
+      auto& [what, why, request, ticket] = *next;
+      if (!why)
+        why = refusal(what.partition, {}); // the leader may have ended meanwhile
+      if (why) {
+        turn_away(what.call, *why);
+        continue;
+      }
+      request.question = next_question++;
+      asked waiting{what.call, what.partition, request.messages};
+      waiting.ticket = std::move(ticket);
+      forward(std::move(waiting), std::move(request), std::move(what.bytes));
+    }
+    if (const auto delay = intake->retry_delay(now);
+        delay && !std::exchange(is_retry_scheduled, true))
+      self->delayed_send(self, *delay, atom::publish_v);
+  }
+
+  void forward(asked waiting, publish_request&& request, shared_bytes batch) {
+    const auto partition = waiting.partition;
+    unanswered.emplace(request.question, std::move(waiting));
     if (interceptor)
       return offer(partition, std::move(request), batch);
     request.body = body_of(request, std::move(batch), std::nullopt);
@@ -307,8 +346,11 @@ struct producer_session_state {
 
   void pass_on(const place& to, publish_request request) {
     WAYBILL_ASSERT(to.leader && unanswered.contains(request.question)); // a call awaits the answer
-    self->send(to.leader, atom::publish_v, caf::actor_cast<publisher_actor>(self),
-               std::move(request));
+    const auto from = caf::actor_cast<publisher_actor>(self);
+    if (auto ticket = intake ? std::move(unanswered.at(request.question).ticket) : nullptr)
+      self->send(to.leader, atom::publish_v, from, std::move(request), std::move(ticket));
+    else
+      self->send(to.leader, atom::publish_v, from, std::move(request));
   }
 
   // ---- Interceptors -----------------------------------------------------------------------------
@@ -326,57 +368,28 @@ struct producer_session_state {
     const auto question = request.question;
     if (!what) {
       offers[partition].push_back({std::move(request), batch, {}, {}});
-      return judged(partition, question, no_room());
+      return judged(partition, question, interceptor_is_full(*interceptor, topic_name()));
     }
     offered_bytes += plain->size();
     offers[partition].push_back({std::move(request), batch, *plain, what});
     const auto judge = interceptor->find<interceptor_actor>();
     if (!judge)
-      return judged(partition, question, unjudged("is restarting"));
+      return judged(partition, question, unjudged(*interceptor, topic_name(), "is restarting"));
     self->request(judge, args.node->bounds.extensions.interceptor_timeout, atom::intercept_v, what)
         .then(
             [this, partition, question](interception& answer) {
-              tell_late(false);
+              tell_late(*self, *interceptor, args.node->bounds, timeliness::in_time);
               judged(partition, question, std::move(answer));
             },
             [this, partition, question](const caf::error& why) {
               const bool late = why == caf::sec::request_timeout;
               if (late)
-                tell_late(true);
+                tell_late(*self, *interceptor, args.node->bounds, timeliness::late);
               judged(partition, question,
-                     unjudged(late ? "did not answer within extensions.interceptor-timeout"
+                     unjudged(*interceptor, topic_name(),
+                              late ? "did not answer within extensions.interceptor-timeout"
                                    : "failed (" + to_failure(why).detail + ")"));
             });
-  }
-
-  /// The batch is not even shown: an interceptor that hangs keeps the batches that it was asked
-  /// about.
-  [[nodiscard]] failure no_room() const {
-    return {ec::overloaded,
-            "the " + interceptor->title() + " of topic \"" + topic_name() +
-                "\" has reached its limit of " + std::to_string(extension_bytes_max >> 20) +
-                " MiB of pending batches, so the batch was not accepted; try again later"};
-  }
-
-  /// No batch passes unjudged: it is refused, and may come again.
-  [[nodiscard]] failure unjudged(const std::string& why) const {
-    return {ec::extension_failed, "the " + interceptor->title() + " of topic \"" + topic_name() +
-                                      "\" " + why + ", so the batch was not accepted; try again"};
-  }
-
-  /// Every session of the topic sees the delay; people are told once.
-  void tell_late(bool late) {
-    if (interceptor->late.load(std::memory_order_relaxed) == late ||
-        interceptor->late.exchange(late) == late)
-      return;
-    raise_alarm(
-        *self,
-        {"interceptor-late", interceptor->title(), alarm_level::critical,
-         late ? "the " + interceptor->title() + " did not answer within " +
-                    to_string(limit_value{args.node->bounds.extensions.interceptor_timeout}) +
-                    ": its batches are refused"
-              : "the " + interceptor->title() + " answers in time again",
-         late});
   }
 
   template <class Answer>
@@ -427,31 +440,18 @@ struct producer_session_state {
       what.request.body = body_of(what.request, what.batch, std::nullopt);
       return {ec::none, {}};
     case verdict::reject:
-      return {ec::rejected,
-              "the " + interceptor->title() + " of topic \"" + topic_name() +
-                  "\" rejects the batch: " +
-                  cut_reason(answer.reason, args.node->bounds.delivery.reason_bytes_max)};
+      return rejected_by(*interceptor, topic_name(),
+                         cut_reason(answer.reason, args.node->bounds.delivery.reason_bytes_max));
     case verdict::change:
       break;
     }
     const auto limits = limits_of_session(args.node->bounds, args.producer.name);
-    auto changed = with_headers(what.plain.view(), answer.changed);
-    if (!changed)
-      return not_allowed(changed.error());
     const auto kind = what.request.is_prepared ? batch_kind::prepared : batch_kind::plain;
-    if (const auto fits = check_sent(*changed, kind, limits, {}); !fits)
-      return not_allowed(fits.error());
-    if (changed->size() > limits.batch_bytes_max)
-      return not_allowed({ec::batch_too_large, "more than net.batch-bytes-max allows"});
+    auto changed = changed_batch(what.plain.view(), answer, kind, limits);
+    if (!changed)
+      return bad_change(*interceptor, topic_name(), changed.error());
     what.request.body = body_of(what.request, shared_bytes{*std::move(changed)}, what.request.hash);
     return {ec::none, {}};
-  }
-
-  /// The change gave an invalid batch. That is the interceptor's fault, and a repeat would fail
-  /// too.
-  [[nodiscard]] failure not_allowed(const failure& why) const {
-    return {ec::rejected, "the batch that the " + interceptor->title() + " of topic \"" +
-                              topic_name() + "\" returned cannot be accepted: " + why.detail};
   }
 
   void count(const publish_outcome& outcome, const asked& what) const {
@@ -567,7 +567,7 @@ struct producer_session_state {
   }
 
   void end_if_idle() {
-    if (!ending || !unanswered.empty())
+    if (!ending || !unanswered.empty() || (intake && intake->retry_delay({})))
       return;
     if (closing)
       args.port->answer(*closing, done{});
@@ -602,6 +602,11 @@ producer_session(producer_session_actor::stateful_pointer<producer_session_state
       [&state](atom::close, call_id call) { state.close(call); },
       [self](atom::vanished) { self->quit(); },
       [&state](atom::tick) { state.look_up(); },
+      [&state](atom::publish) {
+        state.is_retry_scheduled = false;
+        state.admit_waiting();
+        state.end_if_idle();
+      },
   };
 }
 

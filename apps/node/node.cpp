@@ -85,8 +85,12 @@ kafka::gateway_options kafka_options_of(const node_settings& from) {
   if (bound.host == "*" && from.coordinator.servers.empty() && from.kafka.advertise.empty() &&
       from.net.advertise.empty())
     told.host.clear();
-  return {to_string(*from.kafka.listen), told.host, told.port, from.node.rack,
-          from.kafka.auto_create};
+  return {to_string(*from.kafka.listen),
+          told.host,
+          told.port,
+          from.node.rack,
+          from.kafka.auto_create,
+          from.kafka.enforce_max_message_bytes};
 }
 
 /// The actors that a node cannot serve without. The storage readers are left out: a long walk of

@@ -126,7 +126,45 @@ std::string client_context::transaction_owner(const std::string& topic) const {
   return may(need{need::kind::manage, topic}) ? std::string{} : who().user;
 }
 
+std::optional<memory_reservation> client_context::reserve_listing() const {
+  constexpr std::uint64_t listing_bytes = 16U << 20U;
+  const auto& pool = node().memory().calls;
+  if (pool->used >= pool->limit / 2)
+    return std::nullopt;
+  memory_reservation memory{memory_account{pool}};
+  memory.resize(std::min(listing_bytes, pool->limit / 8));
+  return memory;
+}
+
+/// After the deadline it runs anyway: the others may be waiting for a node that hangs, which is
+/// when an operator needs it.
+void client_context::list_in_turn(admin_call request, callback<client_answer> then,
+                                  milliseconds deadline) {
+  constexpr milliseconds retry_interval{10};
+  auto memory = reserve_listing();
+  if (!memory && loop_.now() < deadline)
+    return loop_.after(retry_interval, [=, weak = weak_from_this()] {
+      if (const auto self = weak.lock(); self && !self->is_closed_)
+        self->list_in_turn(request, then, deadline);
+    });
+  ask_now(std::move(request),
+          [held = std::make_shared<std::optional<memory_reservation>>(std::move(memory)),
+           then = std::move(then)](client_answer&& answer) {
+            then(std::move(answer));
+            held->reset();
+          });
+}
+
 void client_context::ask_granted(admin_call request, callback<client_answer> then) {
+  constexpr milliseconds listing_wait_max{3'000};
+  if (std::holds_alternative<list_topics_call>(request) ||
+      std::holds_alternative<list_groups_call>(request))
+    list_in_turn(std::move(request), std::move(then), loop_.now() + listing_wait_max);
+  else
+    ask_now(std::move(request), std::move(then));
+}
+
+void client_context::ask_now(admin_call request, callback<client_answer> then) {
   if (auto* const listing = std::get_if<list_undecided_call>(&request))
     listing->request.user = transaction_owner(listing->topic);
   if (auto* const decide = std::get_if<decide_call>(&request)) {

@@ -126,6 +126,9 @@ public:
   // ---- Administration
   /// The answer holds only what the user may see.
   void ask(admin_call request, callback<client_answer> then);
+  /// The size of a listing is known only afterwards, so listings take turns in half of the pool
+  /// `calls`, where they hold up no publish. None: ask again in a moment.
+  [[nodiscard]] std::optional<memory_reservation> reserve_listing() const;
   void describe_amqp(callback<result<amqp_info>> then);
   /// Others than administrators see only themselves.
   void list_users(callback<result<user_list>> then);
@@ -183,6 +186,8 @@ private:
   /// Whose transactions the client may list and decide; empty: everybody's.
   [[nodiscard]] std::string transaction_owner(const std::string& topic) const;
   void ask_granted(admin_call request, callback<client_answer> then);
+  void list_in_turn(admin_call request, callback<client_answer> then, milliseconds deadline);
+  void ask_now(admin_call request, callback<client_answer> then);
   /// Delays what a backup has read until `deliver-bytes` allows it.
   void answer_within_rate(client_answer&& answer, const callback<client_answer>& then);
   void ask_within_quota(admin_call request, session::reply then);

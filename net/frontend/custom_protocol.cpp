@@ -237,7 +237,8 @@ private:
         .credit_bytes = std::min(consumer_credit_bytes, node.bounds().delivery.credit_bytes_max)};
     made->source = client()->subscribe(asked,
                                        {.timeout = {node.bounds().storage.request_timeout},
-                                        .memory = memory_account{node.memory().deliveries}},
+                                        .memory = memory_account{node.memory().deliveries},
+                                        .yields_memory = true},
                                        *made,
                                        [this, made, answer = pending_call(std::move(then))](
                                            const result<subscription_info>& open) {

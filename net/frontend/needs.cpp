@@ -122,7 +122,7 @@ struct terms_by_call {
   }
 
   call_terms operator()(const list_leaders_call&) const { return {}; }
-  call_terms operator()(const find_offset_call& c) const { return {{{read, c.topic}}}; }
+  call_terms operator()(const find_offset_call& c) const { return {{{know, c.topic}}}; }
   call_terms operator()(const fetch_call& c) const {
     call_terms terms;
     for (const auto& each : c.parts)

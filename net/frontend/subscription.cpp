@@ -1,12 +1,15 @@
 // A consumer session's deliveries and calls.
 #include "net/frontend/subscription.hpp"
 
+#include "actors/rules/delivery/offset_set.hpp"
 #include "config/lent_thread.hpp"
 #include "net/frontend/client_context.hpp"
 
 namespace waybill::frontend {
 
 namespace {
+
+constexpr milliseconds stall_timeout{1'000};
 
 template <class Answer>
 session::reply expecting(callback<result<Answer>> then) {
@@ -30,7 +33,12 @@ subscription::subscription(std::shared_ptr<client_context> client, subscribe_cal
     : client_session{std::move(client),
                      {need::kind::consume, request.topic, request.group},
                      options.timeout},
-      listener_{listener}, buffer_{std::move(options.memory)} {
+      listener_{listener}, yields_to_{options.yields_memory && options.memory
+                                          ? &options.memory->pool()
+                                          : nullptr},
+      buffer_{std::move(options.memory)} {
+  if (!request.is_paused)
+    credit_ = {request.credit_messages, request.credit_bytes};
   auto refusal =
       check_name_lengths({request.topic.size(), request.group.size(), request.consumer.size()});
   const consumer_info consumer{request.topic, request.group, request.consumer,
@@ -61,6 +69,34 @@ void subscription::delivered(chunks what) {
     if (!each.messages.empty())
       buffer_.push(std::move(each));
   listener_.delivered(buffer_.entries().size() - before);
+  if (yields_to_ && yields_to_->used > yields_to_->limit / 2 && !buffer_.empty() && credit_ &&
+      !suspension_ && is_open())
+    suspend();
+}
+
+void subscription::suspend() {
+  suspension_ = std::make_shared<bool>(false);
+  session_->pause([is_known = suspension_](client_answer&& answer) {
+    *is_known = failure_in(answer) == nullptr;
+  });
+  has_had_room_ = false;
+  stall_timer_ = client_->on().start_timer(stall_timeout, [this] { return_if_stalled(); });
+}
+
+/// Only once no message is under way, which would overtake those that are returned.
+void subscription::return_if_stalled() {
+  if (!is_open() || !suspension_)
+    return;
+  if (std::exchange(has_had_room_, false) || !*suspension_) {
+    stall_timer_ = client_->on().start_timer(stall_timeout, [this] { return_if_stalled(); });
+    return;
+  }
+  std::map<std::uint32_t, offset_set> waiting;
+  for (const auto& each : buffer_.take())
+    for (const auto& message : each.messages)
+      waiting[each.partition].add(just(message.offset));
+  for (const auto& [partition, messages] : waiting)
+    session_->settle(partition, {0, {}, settle_kind::give_back, messages.ranges()}, {});
 }
 
 /// A message may be delivered again to the consumer that has it, before its ack has come.
@@ -80,6 +116,12 @@ void subscription::ended(const failure& why) {
 }
 
 bool subscription::may_deliver() {
+  has_had_room_ = true;
+  if (suspension_ && buffer_.empty() && is_open()) {
+    suspension_.reset();
+    if (credit_)
+      session_->set_credit(credit_->messages, credit_->bytes, {});
+  }
   if (buffer_.empty() || !is_open())
     return false;
   const auto wait = client_->delivery_wait();
@@ -122,10 +164,13 @@ void subscription::settle(std::uint32_t partition, settle_request request,
 
 void subscription::set_credit(std::uint32_t messages, std::uint64_t bytes,
                               callback<result<void>> then) {
+  credit_ = {messages, bytes};
+  suspension_.reset();
   session_->set_credit(messages, bytes, expecting<void>(std::move(then)));
 }
 
 void subscription::pause(callback<result<void>> then) {
+  credit_.reset();
   session_->pause(expecting<void>(std::move(then)));
 }
 

@@ -15,6 +15,9 @@ struct subscription_options {
   std::optional<memory_account> memory{}; ///< for buffered deliveries; none: they are not counted
   /// For lists of consumers; none: the credit of the request.
   std::optional<std::uint64_t> prefetch{};
+  /// While the pool of `memory` is more than half full, no further messages come as long as some
+  /// wait. If the client takes none for a second, they return to their group.
+  bool yields_memory = false;
 };
 
 struct subscription_info {
@@ -58,7 +61,7 @@ public:
   [[nodiscard]] delivery_buffer& buffer() { return buffer_; }
   [[nodiscard]] const delivery_buffer& buffer() const { return buffer_; }
   /// Whether messages wait and the user's quota allows them. If only the quota is in the way, the
-  /// listener hears when that is over.
+  /// listener hears when that is over. Asking says that the client has room.
   [[nodiscard]] bool may_deliver();
   /// As in `delivery_buffer`, and charged to the quota.
   [[nodiscard]] chunks take_chunks(std::uint64_t bytes_max);
@@ -84,9 +87,21 @@ private:
   void group_created(std::uint32_t partition) override { listener_.group_created(partition); }
   void ended(const failure& why) override;
 
+  void suspend();
+  void return_if_stalled();
+
+  struct credit {
+    std::uint32_t messages;
+    std::uint64_t bytes;
+  };
   subscription_listener& listener_;
+  const memory_pool* const yields_to_; ///< null: `yields_memory` is off
   delivery_buffer buffer_;
-  std::shared_ptr<void> quota_timer_;
+  std::optional<credit> credit_; ///< as the client wants it; none: it has paused
+  /// Set while the leaders have no credit because of the memory. True: they know it.
+  std::shared_ptr<bool> suspension_;
+  bool has_had_room_ = false; ///< since `stall_timer_` was started
+  std::shared_ptr<void> quota_timer_, stall_timer_;
 };
 
 } // namespace waybill::frontend

@@ -1,4 +1,5 @@
 // Metadata, DescribeCluster, and the requests about topics and their settings.
+#include "actors/rules/kafka/group_coordinator.hpp"
 #include "net/kafka/handlers.hpp"
 
 namespace waybill::kafka {
@@ -105,6 +106,29 @@ std::int32_t topic_operations(const frontend::client_context& client, const std:
 
 // ---- Creating -----------------------------------------------------------------------------------
 
+status check_changes(const exchange& call, const resource& topic) {
+  for (const auto& each : topic.changes) {
+    // An older node would take the records' timestamps for headers.
+    if (each.name == "message.timestamp.type" && each.value == "LogAppendTime" &&
+        !call.client.node().context->has_version(cluster_version_0_3))
+      return {error::invalid_config, needs_version(cluster_version_0_3, "LogAppendTime").detail};
+    if (each.name == "max.message.bytes" && each.value &&
+        each.what == config_change::operation::set &&
+        call.gateway.options.enforces_max_message_bytes &&
+        !max_message_bytes_of({{std::string{each.name}, std::string{*each.value}}}))
+      return {error::invalid_config, "max.message.bytes must be a whole number of bytes"};
+  }
+  return {};
+}
+
+status check_name(const resource& topic) {
+  if (!is_internal_in_kafka(topic.name))
+    return {};
+  return {error::invalid_request,
+          topic.name + " is one of Kafka's internal topics, which Waybill does not have: read "
+                       "committed offsets with OffsetFetch"};
+}
+
 status check_counts(const exchange& call, const resource& topic) {
   const auto most = call.client.node().bounds().partitions.partitions_max;
   if (topic.partition_count != -1 &&
@@ -125,7 +149,10 @@ status check_counts(const exchange& call, const resource& topic) {
 create_topic_call plan_topic(const exchange& call, resource& topic) {
   const auto& bounds = call.client.node().bounds();
   config_map configs;
-  topic.outcome = check_counts(call, topic);
+  for (const auto& each :
+       {check_name(topic), check_counts(call, topic), check_changes(call, topic)})
+    if (topic.outcome.is_ok() || topic.outcome.code == error::unknown_topic_or_partition)
+      topic.outcome = each;
   if (topic.outcome.is_ok())
     topic.outcome = apply_changes(configs, topic.changes);
   if (!topic.outcome.is_ok())
@@ -156,6 +183,10 @@ frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
     if (each.outcome.code != error::unknown_topic_or_partition ||
         !client.may(need{need::kind::manage, each.name}))
       continue;
+    if (const auto name = check_name(each); !name.is_ok()) {
+      client.node().log_refusal(client.address(), name.message);
+      continue;
+    }
     // An empty topic would take the name of a lost one.
     const bool may_be_lost = call.gateway.brokers.awaits_adoption();
     if (may_be_lost)
@@ -186,26 +217,52 @@ frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
 void describe_node_configs(const exchange& call, resource& into) {
   if (into.name.empty()) // the cluster's dynamic defaults: there are none
     return;
-  if (std::ranges::none_of(call.gateway.brokers.live(), [&into](const broker_info& each) {
-        return std::to_string(each.id) == into.name;
-      })) {
+  const auto brokers = cluster_seen_by(call).brokers;
+  const auto broker = std::ranges::find(brokers, into.name,
+                                        [](const auto& each) { return std::to_string(each.id); });
+  if (broker == brokers.end()) {
     into.outcome = {error::invalid_request, "no live broker has this id"};
     return;
   }
+  using enum config_type;
   const auto& bounds = call.client.node().bounds();
-  const auto add = [&into](const char* name, std::string value) {
-    into.configs.push_back({name, std::move(value), described_config::origin::node});
+  const auto add = [&into](std::string_view name, config_type type, std::string value) {
+    into.configs.push_back(
+        {std::string{name}, std::move(value), described_config::origin::node, type});
   };
-  add("auto.create.topics.enable", call.gateway.options.auto_create ? "true" : "false");
-  add("broker.id", into.name);
-  add("default.replication.factor", std::to_string(default_replicas(call).replicas));
-  add("delete.topic.enable", "true");
-  add("log.retention.ms",
-      std::to_string(
-          std::max(retention_of({}, bounds.kafka).keep, bounds.kafka.retain_age).count()));
-  add("message.max.bytes", std::to_string(bounds.net.message_bytes_max));
-  add("min.insync.replicas", std::to_string(default_replicas(call).min_in_sync));
-  add("num.partitions", std::to_string(bounds.kafka.partitions));
+  const auto least = default_replicas(call);
+  for (const auto& each :
+       describe_topic_configs({}, retention_of({}, bounds.kafka), least.min_in_sync, bounds))
+    if (!each.fallback_name.empty())
+      add(each.fallback_name, each.type, each.value);
+  const bool is_ipv6 = broker->host.find(':') != std::string::npos;
+  const auto listener = "PLAINTEXT://" + (is_ipv6 ? "[" + broker->host + "]" : broker->host) + ":" +
+                        std::to_string(broker->port);
+  add("advertised.listeners", text, listener);
+  add("listeners", text, listener);
+  add("auto.create.topics.enable", boolean, call.gateway.options.auto_create ? "true" : "false");
+  add("broker.id", int32, into.name);
+  add("node.id", int32, into.name);
+  add("broker.rack", text, broker->rack);
+  add("default.replication.factor", int32, std::to_string(least.replicas));
+  add("offsets.topic.replication.factor", int16, std::to_string(least.replicas));
+  add("delete.topic.enable", boolean, "true");
+  add("fetch.max.bytes", int32, std::to_string(bounds.kafka.fetch_bytes_max));
+  add("socket.request.max.bytes", int32, std::to_string(bounds.kafka.request_bytes_max));
+  add("group.initial.rebalance.delay.ms", int32,
+      std::to_string(bounds.kafka.rebalance_delay.count()));
+  add("group.max.size", int32, std::to_string(bounds.kafka.members_max));
+  add("group.min.session.timeout.ms", int32, std::to_string(session_timeout_min.count()));
+  add("group.max.session.timeout.ms", int32, std::to_string(session_timeout_max.count()));
+  add("offset.metadata.max.bytes", int32, std::to_string(commit_metadata_bytes_max));
+  const auto expiry = std::chrono::ceil<std::chrono::minutes>(bounds.kafka.group_expiry).count();
+  add("offsets.retention.minutes", int32, std::to_string(expiry > 0 ? expiry : INT32_MAX));
+  const auto keep = std::max(retention_of({}, bounds.kafka).keep, bounds.kafka.retain_age);
+  add("log.retention.hours", int32,
+      std::to_string(std::chrono::ceil<std::chrono::hours>(keep).count()));
+  add("log.dirs", text, log_directory_for(call.client));
+  add("num.partitions", int32, std::to_string(bounds.kafka.partitions));
+  std::ranges::sort(into.configs, {}, &described_config::name);
 }
 
 } // namespace
@@ -240,6 +297,8 @@ frontend::task<> handle_metadata(exchange& call) {
   if (!call.gateway.brokers.is_registered())
     call.unanswerable = "the node has not reached the coordinator since it started";
   const auto cluster = cluster_seen_by(call);
+  if (cluster.brokers.empty())
+    call.unanswerable = "the node knows no live broker";
   for (std::size_t i = 0; i < views.size(); ++i) {
     auto& each = message.resources[i];
     if (each.outcome.code == error::request_timed_out)
@@ -331,7 +390,7 @@ frontend::task<> handle_alter_configs(exchange& call, alteration how) {
     const auto& now = *views[i];
     auto plan = plan_alteration({now.kafka.configs, now.retention, now.min_in_sync}, how,
                                 each.changes, call.client.node().bounds());
-    each.outcome = std::move(plan.outcome);
+    each.outcome = plan.outcome.is_ok() ? check_changes(call, each) : std::move(plan.outcome);
     topic_update update{.retention = {plan.keep, plan.age, plan.bytes},
                         .kafka_configs = std::move(plan.configs)};
     if (each.outcome.is_ok() && !message.only_validates)

@@ -1,6 +1,7 @@
 // One compare-and-set enters the node and takes its producer ids.
 #include "net/kafka/broker_registry.hpp"
 
+#include "actors/rules/kafka/leader_epochs.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::kafka {
@@ -10,6 +11,8 @@ namespace {
 constexpr milliseconds registry_tick_interval{250};
 /// Partitions take a low id that they do not know for a forgotten one, so no block gets old.
 constexpr milliseconds producer_id_block_age_max{600'000};
+/// Links take a moment to connect, and to connect again.
+constexpr milliseconds cut_off_after{750};
 
 /// 16 bytes in base64, which some tools decode.
 std::string draw_cluster_id() { return tls::random_text(21) + "A"; }
@@ -23,7 +26,8 @@ broker_registry::broker_registry(frontend::loop& home, const gateway_options& op
                          options.host,
                          options.port,
                          options.rack},
-      admin_{home, {home.node().bounds().storage.request_timeout}}, metadata_{home} {
+      admin_{home, {home.node().bounds().storage.request_timeout}}, metadata_{home},
+      connected_at_{home.now()} {
   const auto& node = *home.node().context;
   metadata_.subscribe(broker_table_prefix, std::bind_front(&broker_registry::take_table, this));
   if (node.cluster.is_clustered) {
@@ -47,6 +51,11 @@ bool broker_registry::awaits_adoption() const {
   return !is_registered_ || std::ranges::any_of(table_.brokers, &broker_info::has_unknown_replicas);
 }
 
+std::shared_ptr<const forced_epochs> broker_registry::forced() const {
+  const std::lock_guard lock{guard_};
+  return forced_;
+}
+
 std::string broker_registry::cluster_id() const {
   const std::lock_guard lock{guard_};
   return table_.cluster_id;
@@ -60,8 +69,10 @@ broker_registry::partitions_of(const topic_view& topic, std::span<const broker_i
     auto& told = all[number];
     const auto& place = topic.partitions[number];
     if (const auto leader = std::ranges::find(listed, place.node, &broker_info::node);
-        place.leader && leader != listed.end())
+        place.leader && leader != listed.end()) {
       told.leader = leader->id;
+      told.leader_epoch = leader_epoch_of(place.leading);
+    }
     const auto found = replicas_.find(partition_key({topic.id, number}));
     auto nodes = found == replicas_.end() ? replica_nodes{} : found->second;
     if (std::ranges::count(nodes.all, place.node) == 0)
@@ -100,9 +111,9 @@ void broker_registry::take_table(const metadata_news& news) {
 }
 
 void broker_registry::take_partitions(const metadata_news& news) {
-  const std::lock_guard lock{guard_};
   for (const auto& [key, record] : news.records) {
-    replicas_.erase(key);
+    const std::lock_guard lock{guard_};
+    const auto before = replicas_.extract(key);
     if (record.version == 0)
       continue;
     if (auto parsed = parse_partition_record(record.value)) {
@@ -110,13 +121,67 @@ void broker_registry::take_partitions(const metadata_news& news) {
       nodes.all = std::move(parsed->replicas);
       for (const auto& each : parsed->in_sync)
         nodes.in_sync.push_back(each.node);
+      nodes.forced = parsed->forced;
+      has_new_forced_ |= nodes.forced != (before ? before.mapped().forced : epoch{});
     }
   }
+  has_partitions_ = news.is_listed;
+  list_forced();
+}
+
+/// The records name topics only by their ids.
+void broker_registry::list_forced() {
+  if (!has_partitions_ || !has_new_forced_ || std::exchange(is_listing_forced_, true))
+    return;
+  has_new_forced_ = false;
+  admin_.ask(list_leaders_call{}, [this](client_answer&& answer) {
+    is_listing_forced_ = false;
+    const auto* const topics = std::get_if<topic_list>(&answer);
+    if (!topics)
+      return void(has_new_forced_ = true);
+    const std::lock_guard lock{guard_};
+    auto unnamed = std::ranges::count_if(
+        replicas_, [](const auto& each) { return each.second.forced != epoch{}; });
+    forced_epochs sums;
+    for (const auto& topic : *topics)
+      for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
+        if (const auto found = replicas_.find(partition_key({topic->id, number}));
+            found != replicas_.end() && found->second.forced != epoch{}) {
+          sums[topic->name] += found->second.forced.value;
+          --unnamed;
+        }
+    has_new_forced_ |= unnamed > 0; // the node has yet to hear of a topic
+    if (sums != *forced_)
+      forced_ = std::make_shared<const forced_epochs>(std::move(sums));
+  });
+}
+
+/// With the coordinator, one other node is no majority: each of the two would leave it to the
+/// other.
+void broker_registry::check_peers() {
+  std::size_t others = 0;
+  bool reaches_one = false;
+  for (const auto& each : nodes_)
+    if (each.name != self_.node) {
+      others += each.record.process != process_id{} ? 1U : 0U;
+      reaches_one |= each.reachable;
+    }
+  if (reaches_one || others < (home_.node().context->coordinator_up ? 2U : 1U))
+    connected_at_ = home_.now();
+  const bool is_cut_off = home_.now() - connected_at_ >= cut_off_after;
+  if (is_cut_off_.exchange(is_cut_off) == is_cut_off)
+    return;
+  home_.node().log(is_cut_off
+                       ? "this node reaches no other node: it gives up its Kafka groups, and "
+                         "closes Kafka's connections"
+                       : "this node serves Kafka's clients again");
+  start_update();
 }
 
 void broker_registry::tick() {
   home_.after(registry_tick_interval, [this] { tick(); });
   check_replicas();
+  list_forced();
   start_update();
   if (!home_.node().context->cluster.is_clustered || std::exchange(is_listing_nodes_, true))
     return;
@@ -126,6 +191,7 @@ void broker_registry::tick() {
       nodes_ = std::move(*nodes);
       node_count_ = std::max<std::size_t>(
           1, std::ranges::count(nodes_, membership::active, &node_view::state));
+      check_peers();
       list_live();
     }
   });
@@ -158,6 +224,8 @@ void broker_registry::list_live() {
     const auto node = std::ranges::find(nodes_, each.node, &node_view::name);
     if (node != nodes_.end() && node->state == membership::removed && each.node != self_.node)
       continue;
+    if (each.process == process_id{})
+      continue;
     if (each.process == self_.process ||
         (node != nodes_.end() && (node->record.process == each.process ||
                                   (node->record.process == process_id{} && node->reachable))))
@@ -173,7 +241,7 @@ bool broker_registry::needs_producer_ids() const {
 
 void broker_registry::start_update() {
   const auto* const entered = table_.find(self_.node);
-  const bool is_current = entered && entered->process == self_.process &&
+  const bool is_current = entered && entered->process == own_process() &&
                           entered->has_unknown_replicas == !unknown_replicas_.empty();
   if (updating_.is_running() || !is_listed_ ||
       !home_.node().context->has_version(cluster_version_0_2) ||
@@ -193,6 +261,7 @@ frontend::task<> broker_registry::update() {
   if (next.cluster_id.empty())
     next = {draw_cluster_id(), tls::time_now()};
   auto self = self_;
+  self.process = own_process();
   self.has_unknown_replicas = !unknown_replicas_.empty();
   if (needs_producer_ids())
     self.producer_ids_end = next_producer_id(next, tls::time_now()) + producer_id_block;

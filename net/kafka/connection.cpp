@@ -18,6 +18,14 @@ constexpr milliseconds memory_retry_interval{20}, memory_wait_max{60'000};
 /// Estimates of the memory that a parsed request takes.
 constexpr std::size_t memory_per_item = 512, memory_per_byte = 32;
 
+/// A node that is cut off may still lead partitions that have no other replica. It must not be
+/// the one that tells clients where to go.
+bool is_served_when_cut_off(const request_header& header) {
+  const auto kind = header.info ? header.info->kind : api_kind::opening;
+  return kind == api_kind::pipelined || kind == api_kind::long_poll ||
+         header.key == api::list_offsets || header.key == api::heartbeat;
+}
+
 } // namespace
 
 connection::connection(gateway_state& gateway, frontend::accepted_socket socket)
@@ -126,6 +134,10 @@ bool connection::check_next(std::size_t size) {
     log_refusal(needs_version(cluster_version_0_2, "Kafka's protocol").detail);
     return false;
   }
+  if (gateway_.brokers.is_cut_off() && !is_served_when_cut_off(next_.header)) {
+    log_refusal("this node reaches no other node, so Kafka's clients have to use those");
+    return false;
+  }
   if (size > node.bounds.kafka.request_bytes_max)
     reject(next_, "has " + std::to_string(size) + " bytes, more than kafka.request-bytes-max");
   else if (stage_ != login_stage::sasl_frames && !next_.header.is_served())
@@ -160,6 +172,8 @@ bool connection::may_begin_next() {
 bool connection::reserve_next(std::size_t size) {
   if (stage_ != login_stage::done)
     return true;
+  if (next_.kind() == api_kind::listing && size <= input_.size())
+    return reserve_listing();
   const auto& account = client()->publishes();
   const bool is_produce = next_.header.key == api::produce;
   const auto bytes =
@@ -185,6 +199,15 @@ bool connection::reserve_next(std::size_t size) {
   return false;
 }
 
+bool connection::reserve_listing() {
+  auto memory = client()->reserve_listing();
+  if (memory)
+    next_.memory = *std::move(memory);
+  else
+    retry_timer_ = on().start_timer(memory_retry_interval, [this] { wake(); });
+  return memory.has_value();
+}
+
 void connection::set_unblocked() {
   if (std::exchange(blocked_since_, std::nullopt))
     --on().node().memory().blocked_connections;
@@ -205,6 +228,9 @@ void connection::dispatch() {
     return produce(request, frame.slice(*body));
   if (request.kind() == api_kind::opening)
     return handle_opening(request, *body);
+  // A join waits for all other members' joins, which must find room too.
+  if (request.header.key == api::join_group || request.header.key == api::sync_group)
+    request.memory.resize(0);
   request.handler = run_handler(request, frame.slice(*body));
   request.handler.start();
 }
@@ -218,7 +244,9 @@ void connection::produce(slot& request, const shared_bytes& body) {
   for (const auto& each : message.topics)
     bytes += (each.partitions.size() + 1) * memory_per_item;
   request.memory.resize(bytes);
-  const auto answer = [this, &request](const produce_message& done) {
+  const auto answer = [this, &request](const pending_produce& finished) {
+    const auto& done = finished.message;
+    is_closing_ |= finished.ends_connection;
     if (done.acks != 0) {
       writer out{request.header.format};
       write_produce(out, done.topics);

@@ -46,6 +46,7 @@ private:
   [[nodiscard]] bool check_next(std::size_t size);
   [[nodiscard]] bool may_begin_next();
   [[nodiscard]] bool reserve_next(std::size_t size);
+  [[nodiscard]] bool reserve_listing();
   void set_unblocked();
 
   // ---- Handling

@@ -9,6 +9,7 @@ namespace {
 
 /// A member's heartbeats wait behind its commits, so a hung leader must not take its whole session.
 constexpr milliseconds partition_timeout{4'000};
+constexpr milliseconds survey_duration{5'000};
 
 failure partition_is_silent() {
   return {ec::timed_out, "a partition's leader has not answered in time; try again"};
@@ -78,7 +79,7 @@ std::optional<failure> refusal_of_queue_group(frontend::loop& on, const std::str
                                        "lock out: use another group.id"};
 }
 
-frontend::task<group_survey> survey_groups(frontend::loop& on) {
+static frontend::task<group_survey> survey_groups(frontend::loop& on) {
   auto listing = ask_as_node(on, list_topics_call{});
   const auto listed = co_await listing;
   group_survey survey{!frontend::failure_in(listed)};
@@ -97,6 +98,51 @@ frontend::task<group_survey> survey_groups(frontend::loop& on) {
       }
   }
   co_return survey;
+}
+
+frontend::task<survey_ptr> shared_surveys::fresh(frontend::loop& from) {
+  const frontend::pending<survey_ptr> found{from};
+  home_.post([this, then = from.from_any_thread<survey_ptr>(found.callback())] {
+    waiting_.push_back(then);
+    if (!std::exchange(is_running_, true))
+      home_.spawn(run());
+  });
+  co_return co_await found;
+}
+
+void shared_surveys::forget() {
+  is_forgotten_ = true;
+  recent_.store(nullptr);
+}
+
+frontend::task<> shared_surveys::run() {
+  while (!waiting_.empty()) {
+    const auto served = std::exchange(waiting_, {});
+    is_forgotten_ = false;
+    auto asked = survey_groups(home_);
+    auto found = co_await asked;
+    const auto survey = std::make_shared<const group_survey>(std::move(found));
+    if (survey->has_answer && !is_forgotten_) {
+      recent_.store(survey);
+      expiry_ = home_.start_timer(survey_duration, [this] { recent_.store(nullptr); });
+    }
+    for (const auto& then : served)
+      then(survey_ptr{survey});
+  }
+  is_running_ = false;
+}
+
+frontend::task<std::optional<partition_names>> find_leaderless(frontend::loop& on) {
+  auto listing = ask_as_node(on, list_leaders_call{});
+  const auto listed = co_await listing;
+  if (frontend::failure_in(listed))
+    co_return std::nullopt;
+  partition_names found;
+  for (const auto& topic : std::get<topic_list>(listed))
+    for (std::size_t i = 0; i < topic->partitions.size(); ++i)
+      if (!topic->partitions[i].leader)
+        found.emplace(topic->name, static_cast<std::int32_t>(i));
+  co_return found;
 }
 
 error group_error_of(ec code) {

@@ -36,7 +36,33 @@ struct group_survey {
   std::map<std::string, group> groups{};
   std::map<std::string, std::size_t> partitions{}; ///< of each topic
 };
-[[nodiscard]] frontend::task<group_survey> survey_groups(frontend::loop& on);
+using survey_ptr = std::shared_ptr<const group_survey>;
+
+/// A survey describes every partition, so a node runs one at a time, for all who wait. Lives on the
+/// first loop. Its public functions are for any loop.
+class shared_surveys {
+public:
+  explicit shared_surveys(frontend::loop& home) : home_{home} {}
+
+  /// One that begins after this call.
+  [[nodiscard]] frontend::task<survey_ptr> fresh(frontend::loop& from);
+  /// One of the last few seconds; null: there is none, or `forget` was called since it began.
+  [[nodiscard]] survey_ptr recent() const { return recent_.load(); }
+  /// On the first loop.
+  void forget();
+
+private:
+  frontend::task<> run();
+
+  frontend::loop& home_;
+  std::vector<frontend::callback<survey_ptr>> waiting_;
+  bool is_running_ = false, is_forgotten_ = false;
+  std::atomic<survey_ptr> recent_;
+  std::shared_ptr<void> expiry_;
+};
+
+/// None: the node cannot tell.
+[[nodiscard]] frontend::task<std::optional<partition_names>> find_leaderless(frontend::loop& on);
 
 /// For a partition's failure. Whatever may pass is `coordinator_load_in_progress`.
 [[nodiscard]] error group_error_of(ec code);

@@ -46,7 +46,8 @@ private:
                                               std::uint64_t fence);
   frontend::task<> commit_offsets(requested_group& group);
   frontend::task<> fetch_offsets(requested_group& group);
-  void add_all_topics(requested_group& group) const;
+  [[nodiscard]] survey_ptr recent_survey_for(const std::string& id) const;
+  void add_all_topics(requested_group& group, const group_survey& survey) const;
   void finish_fetch(requested_group& group) const;
   frontend::task<> delete_offsets(requested_group& group);
 
@@ -55,7 +56,7 @@ private:
   frontend::client_context& client_;
   group_request parsed_;
   writer out_;
-  std::optional<group_survey> survey_;
+  survey_ptr survey_;
   bool has_refused_ = false;
   /// A request may name a group or a partition many times, and each answer takes memory.
   std::int64_t response_bytes_left_ = 64 << 20;

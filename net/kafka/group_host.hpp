@@ -2,6 +2,7 @@
 // Source: docs/internals/kafka-groups.md.
 #pragma once
 
+#include "actors/limit_gauge.hpp"
 #include "actors/rules/kafka/group_messages.hpp"
 #include "net/frontend/loop_metadata.hpp"
 #include "net/kafka/group_calls.hpp"
@@ -20,7 +21,8 @@ struct group_call {
     raise_fence, ///< a partition has stored `fence`
     describe,    ///< tells `state`, and the subscribed `topics`
     release,     ///< positions in `topics` have been deleted
-    remove       ///< deletes an empty group, and its positions in `topics`
+    remove,      ///< deletes an empty group, and its positions in `topics`
+    expire       ///< likewise, for `kafka.group-expiry`
   };
   kind what = kind::describe;
   std::string group{}; ///< its id
@@ -49,6 +51,9 @@ public:
   [[nodiscard]] std::vector<group_state> all_recorded() const;
   /// Whether topics may be missing because their records are being written back.
   [[nodiscard]] bool may_lack_topics() const;
+  [[nodiscard]] shared_surveys& surveys() { return surveys_; }
+  /// A member may be waiting for the position in a partition that has lost its leader.
+  void review_assignments(const std::string& id);
 
 private:
   /// Of the group's presence in the partitions of one topic.
@@ -74,19 +79,31 @@ private:
     bool may_create = false, is_removing = false;
     error ended = error::none; ///< why this node has given the group up
     std::map<std::string, topic_progress> topics{};
+    std::size_t running = 0;    ///< of `topics`
+    partition_names withheld{}; ///< from the assignments, until they have leaders
+    bool must_review = false, is_reviewing = false;
 
     [[nodiscard]] bool is_stored() const;
   };
   using group_ptr = std::shared_ptr<owned_group>;
+  /// A group whose record was removed to make room, until it expires.
+  struct dormant_group {
+    std::string id;
+    topic_names topics;
+    milliseconds used_at;
+  };
 
   // ---- Calls: group_host.cpp
   frontend::task<> serve(std::shared_ptr<group_call> call, frontend::callback<error> then);
   [[nodiscard]] error admit(const group_call& call, group_ptr& group);
   frontend::task<error> apply(group_ptr group, group_call& call);
   frontend::task<error> join_or_sync(group_ptr group, group_call& call);
+  [[nodiscard]] std::size_t groups_with_members() const;
+  void report_full(const owned_group& group, const group_call& call);
   void tick();
+  void check_limits();
 
-  // ---- Records: group_host.cpp
+  // ---- Records: group_records.cpp
   [[nodiscard]] static std::optional<broker_info>
   choose(const std::vector<broker_info>& live, const std::string& key, std::string_view owner);
   [[nodiscard]] bool is_here(const std::optional<broker_info>& node) const;
@@ -103,16 +120,29 @@ private:
   [[nodiscard]] frontend::pending<result<versioned_record>> put(const std::string& key,
                                                                 versioned_record over);
 
+  frontend::task<bool> delete_record(group_ptr group);
+
+  // ---- Partitions without a leader, or with a forced one: group_assignments.cpp
+  frontend::task<> withhold_leaderless(group_ptr group, member_request& sync);
+  frontend::task<> review(group_ptr group);
+  void check_forced(const group_ptr& group);
+  bool add_topic(owned_group& group, const std::string& topic) const;
+
   // ---- Presence in topics, and removal: group_topics.cpp
   frontend::task<error> attach(group_ptr group, group_call& call);
   void tend(const group_ptr& group);
   frontend::task<> update_topic(group_ptr group, std::string topic, offset_request::kind what);
   frontend::task<error> remove(group_ptr group, topic_names topics, discard_options discard);
-  frontend::task<> expire(group_ptr group);
+  frontend::task<> expire(group_ptr group, topic_names topics);
+  /// Whether so many groups have records that idle ones give theirs up at once.
+  [[nodiscard]] bool is_crowded() const;
+  [[nodiscard]] bool may_lie_dormant(const owned_group& group) const;
+  frontend::task<> make_dormant(group_ptr group);
+  void expire_dormant();
 
   /// Background work starts only while fewer tasks than this talk to partitions or ZooKeeper.
-  static constexpr std::size_t jobs_max = 64;
-  static constexpr milliseconds retry_interval{500};
+  static constexpr std::size_t jobs_max = 256;
+  static constexpr milliseconds retry_interval{500}, group_record_timeout{5'000};
 
   frontend::loop& home_;
   node_context& node_;
@@ -121,7 +151,13 @@ private:
   mutable std::mutex guard_;                 ///< for `known_`, which only the first loop changes
   std::map<std::string, group_state> known_; ///< all groups, by key, without members
   std::map<std::string, group_ptr> owned_;   ///< by key
-  std::size_t owned_bytes_ = 0, jobs_ = 0;
+  std::map<std::string, dormant_group> dormant_; ///< by key
+  std::size_t owned_bytes_ = 0, jobs_ = 0, stores_ = 0;
+  shared_surveys surveys_{home_};
+  std::shared_ptr<const forced_epochs> forced_ = brokers_.forced();
+  limit_gauge groups_gauge_, members_gauge_;
+  standing_alarm too_large_;
+  milliseconds too_large_at_{};
   std::atomic<bool> is_loaded_{false}, is_confirmed_{false};
   milliseconds next_scan_{};
   std::shared_ptr<void> timer_;

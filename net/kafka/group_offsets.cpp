@@ -64,7 +64,7 @@ frontend::task<std::uint64_t> group_handler::ask_positions(requested_group& grou
         const message_offset offset{static_cast<std::uint64_t>(each.offset)};
         calls.push_back({topic.name,
                          static_cast<std::uint32_t>(each.partition),
-                         {what, name, offset, each.metadata, fence}});
+                         {what, name, offset, each.metadata, fence, {}, each.leader_epoch}});
         asked.push_back(&each);
       }
   auto results = co_await ask_partitions(client_.on(), &client_, std::move(calls));
@@ -78,6 +78,7 @@ frontend::task<std::uint64_t> group_handler::ask_positions(requested_group& grou
     } else if (found->offset) {
       each.offset = static_cast<std::int64_t>(found->offset->value);
       each.metadata = std::move(found->metadata);
+      each.leader_epoch = found->leader_epoch;
       fence = std::max(fence, found->fence);
     }
     response_bytes_left_ -= std::ssize(each.metadata) + 256;
@@ -90,8 +91,8 @@ frontend::task<> group_handler::commit_offsets(requested_group& group) {
     for (auto& each : topic.partitions)
       if (each.metadata.size() > commit_metadata_bytes_max)
         each.code = error::offset_metadata_too_large;
-      else if (each.offset < 0)
-        each.code = error::offset_out_of_range;
+      else if (each.offset < 0 && !client_.node().context->has_version(cluster_version_0_3))
+        each.code = error::offset_out_of_range; // an older leader would acknowledge everything
   co_await check_partitions(group, need::kind::consume);
   for (auto& topic : group.topics)
     if (const auto why = refusal_of_queue_group(client_.on(), topic.name, group.id)) {
@@ -120,15 +121,30 @@ frontend::task<> group_handler::commit_offsets(requested_group& group) {
   co_await host_.run(client_.on(), call);
 }
 
-void group_handler::add_all_topics(requested_group& group) const {
+/// Lag monitors ask for one group after the other. The record has the topics that a group has begun
+/// to read since the survey. Null: the last survey will not do.
+survey_ptr group_handler::recent_survey_for(const std::string& id) const {
+  const auto record = host_.recorded(id);
+  auto survey = host_.surveys().recent();
+  if (!survey)
+    return nullptr;
+  const auto is_surveyed = [&survey](const auto& topic) {
+    return survey->partitions.contains(topic);
+  };
+  const bool suffices = record ? std::ranges::all_of(record->topics, is_surveyed)
+                               : survey->groups.contains(group_name_of(id));
+  return suffices ? survey : nullptr;
+}
+
+void group_handler::add_all_topics(requested_group& group, const group_survey& survey) const {
   const auto name = group_name_of(group.id);
   // The record also names topics that have no leader to report the group.
   auto names = host_.recorded(group.id).value_or(group_state{}).topics;
-  if (const auto found = survey_->groups.find(name); found != survey_->groups.end())
+  if (const auto found = survey.groups.find(name); found != survey.groups.end())
     names.merge(topic_names{found->second.topics});
   for (const auto& each : names) {
-    const auto count = survey_->partitions.find(each);
-    if (count == survey_->partitions.end() || !client_.may(need{need::kind::see_group, each, name}))
+    const auto count = survey.partitions.find(each);
+    if (count == survey.partitions.end() || !client_.may(need{need::kind::see_group, each, name}))
       continue;
     auto& partitions = group.topics.emplace_back(topic_positions{each}).partitions;
     while (partitions.size() < count->second)
@@ -148,7 +164,7 @@ void group_handler::finish_fetch(requested_group& group) const {
       replace_code(topic, unknown, error::none);
     if (group.wants_all_topics)
       std::erase_if(topic.partitions,
-                    [](const auto& each) { return each.offset < 0 && each.code == error::none; });
+                    [](const auto& each) { return each.offset == -1 && each.code == error::none; });
     // librdkafka 2.0 gives a partition up after any other error.
     for (auto& each : topic.partitions)
       if (each.code == loading && parsed_.requires_stable)
@@ -169,13 +185,19 @@ frontend::task<> group_handler::fetch_offsets(requested_group& group) {
   if (response_bytes_left_ < std::int64_t{commit_metadata_bytes_max})
     co_return group.fail(error::invalid_request);
   if (group.wants_all_topics) {
-    const bool is_surveyed = co_await survey();
-    if (!is_surveyed)
-      co_return group.fail(error::coordinator_load_in_progress);
-    add_all_topics(group);
+    auto known = recent_survey_for(group.id);
+    if (!known) {
+      const bool is_surveyed = co_await survey();
+      if (!is_surveyed)
+        co_return group.fail(error::coordinator_load_in_progress);
+      known = survey_;
+    }
+    add_all_topics(group, *known);
   }
   co_await check_partitions(group, need::kind::see_group);
   co_await ask_positions(group, offset_request::kind::read, 0);
+  if (!group.wants_all_topics && has_partition_with(group, error::coordinator_load_in_progress))
+    host_.review_assignments(group.id);
   finish_fetch(group);
 }
 

@@ -167,7 +167,7 @@ frontend::task<> group_handler::heartbeat_or_leave(api key) {
 
 frontend::task<bool> group_handler::survey() {
   if (!survey_)
-    survey_ = co_await survey_groups(client_.on());
+    survey_ = co_await host_.surveys().fresh(client_.on());
   co_return survey_->has_answer;
 }
 

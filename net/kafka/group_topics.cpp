@@ -1,4 +1,4 @@
-// Creates a group in the partitions of its topics, and removes it from them.
+// Creates a group in the partitions of its topics, leaves it dormant there, and removes it.
 #include "net/kafka/group_host.hpp"
 
 namespace waybill::kafka {
@@ -6,8 +6,8 @@ namespace waybill::kafka {
 namespace {
 
 constexpr milliseconds attach_wait_max{2'000};
-/// How long the record of a group stays that has neither members nor positions.
-constexpr milliseconds unused_record_duration{600'000};
+/// How long the record of a group without members stays: usually, and among very many.
+constexpr milliseconds unused_record_duration{600'000}, crowded_record_duration{1'000};
 
 frontend::task<offset_results> ask_unless_queue(frontend::loop& on, std::string topic,
                                                 offset_request request) {
@@ -33,7 +33,8 @@ frontend::task<error> group_host::attach(group_ptr group, group_call& call) {
   for (;;) {
     bool must_wait = false;
     for (const auto& name : call.topics) {
-      if (!rules.add_topic(name)) {
+      if (!add_topic(*group, name)) {
+        report_full(*group, call);
         refusal = error::group_max_size_reached;
         break;
       }
@@ -48,7 +49,8 @@ frontend::task<error> group_host::attach(group_ptr group, group_call& call) {
     }
     if (!must_wait || home_.now() >= deadline)
       break;
-    co_await group->changed.next();
+    while (group->running > 0 && group->ended == error::none && home_.now() < deadline)
+      co_await group->changed.next();
     if (group->ended != error::none || group->is_removing)
       co_return error::not_coordinator;
   }
@@ -64,13 +66,19 @@ void group_host::tend(const group_ptr& group) {
     group->used_at = now;
   if (group->is_removing || (!state.members.empty() && state.phase != group_phase::stable))
     return;
+  if (state.members.empty())
+    group->withheld.clear();
+  else if ((group->must_review || !group->withheld.empty()) && !group->is_reviewing)
+    home_.spawn(review(group));
   const auto expiry = node_.bounds.kafka.group_expiry, idle = now - group->used_at;
   if ((expiry.count() > 0 && idle >= expiry) ||
       (state.topics.empty() && idle >= unused_record_duration)) {
     if (jobs_ < jobs_max)
-      home_.spawn(expire(group));
+      home_.spawn(expire(group, state.topics));
     return;
   }
+  if (jobs_ < jobs_max && may_lie_dormant(*group))
+    return home_.spawn(make_dormant(group));
   std::optional<topic_names> in_use;
   for (const auto& name : state.topics) {
     const auto& topic = group->topics[name];
@@ -93,6 +101,7 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
   auto& progress = group->topics[topic];
   progress = {.generation = group->rules->state().generation, .is_running = true, .is_done = true};
   ++jobs_;
+  ++group->running;
   offset_request request{what == kind::attach ? what : kind::read, group_name_of(group->id)};
   auto results = co_await ask_unless_queue(home_, topic, request);
   const auto is_unused = [this](const result<offset_result>& each) {
@@ -134,7 +143,8 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
     group->rules->remove_topic(topic);
     group->topics.erase(topic);
   }
-  group->changed.notify();
+  if (--group->running == 0)
+    group->changed.notify();
   save(group);
 }
 
@@ -166,26 +176,16 @@ frontend::task<error> group_host::remove(group_ptr group, topic_names topics,
       }
     }
   }
-  while (group->is_storing)
-    co_await group->changed.next();
-  if (code == error::none && group->ended == error::none) {
-    group->is_storing = true;
-    const auto asked = put(group->key, {group->stored.version, {}});
-    const auto answer = co_await asked;
-    group->is_storing = false;
-    group->must_read = true;
-    if (answer && answer->value.empty()) {
-      publish(group->key, nullptr);
-      resign(group, error::not_coordinator);
+  if (code == error::none) {
+    const bool is_deleted = co_await delete_record(group);
+    if (is_deleted)
       co_return error::none;
-    }
   }
   group->is_removing = false;
   co_return code == error::none ? error::coordinator_not_available : code;
 }
 
-frontend::task<> group_host::expire(group_ptr group) {
-  const auto topics = group->rules->state().topics;
+frontend::task<> group_host::expire(group_ptr group, topic_names topics) {
   ++jobs_;
   const discard_options expiry{.cause = discard_cause::group_expired,
                                .setting = "kafka.group-expiry"};
@@ -194,6 +194,58 @@ frontend::task<> group_host::expire(group_ptr group) {
   if (code == error::none && !topics.empty())
     home_.node().log("deleted the Kafka group " + group_name_of(group->id) +
                      ", which has had no members or commits for kafka.group-expiry");
+}
+
+// ---- Dormant groups -----------------------------------------------------------------------------
+
+bool group_host::is_crowded() const { return known_.size() > node_.bounds.kafka.groups_max / 2; }
+
+/// The partitions have its positions. Only the record has its type, an id that is no valid name,
+/// and the topics in which it expires, so such a group keeps its record while there is room.
+bool group_host::may_lie_dormant(const owned_group& group) const {
+  const auto& state = group.rules->state();
+  const auto idle = home_.now() - group.used_at;
+  if (!state.members.empty() || idle < crowded_record_duration || !group.is_stored() ||
+      !node_.has_version(cluster_version_0_3))
+    return false;
+  if (!is_crowded() && (idle < unused_record_duration ||
+                        node_.bounds.kafka.group_expiry.count() > 0 || !is_valid_name(group.id) ||
+                        (!state.protocol_type.empty() && state.protocol_type != consumer_protocol)))
+    return false;
+  return group.running == 0 && std::ranges::all_of(state.topics, [&](const std::string& name) {
+           const auto topic = group.topics.find(name);
+           return topic != group.topics.end() && topic->second.is_done &&
+                  topic->second.generation == state.generation;
+         });
+}
+
+frontend::task<> group_host::make_dormant(group_ptr group) {
+  constexpr std::size_t expiring_max = 100'000;
+  group->is_removing = true;
+  ++jobs_;
+  const bool is_deleted = co_await delete_record(group);
+  --jobs_;
+  group->is_removing = false;
+  group->changed.notify();
+  const auto& topics = group->rules->state().topics;
+  if (is_deleted && node_.bounds.kafka.group_expiry.count() > 0 && !topics.empty() &&
+      dormant_.size() < expiring_max)
+    dormant_[group->key] = {group->id, topics, group->used_at};
+}
+
+void group_host::expire_dormant() {
+  std::vector<std::shared_ptr<group_call>> due;
+  std::erase_if(dormant_, [&](const auto& each) {
+    const auto& [id, topics, used_at] = each.second;
+    if (jobs_ + stores_ + due.size() >= jobs_max ||
+        home_.now() - used_at < node_.bounds.kafka.group_expiry)
+      return false;
+    due.push_back(std::make_shared<group_call>(
+        group_call{.what = group_call::kind::expire, .group = id, .topics = topics}));
+    return true;
+  });
+  for (const auto& each : due)
+    home_.spawn(serve(each, [](error) {}));
 }
 
 } // namespace waybill::kafka

@@ -35,6 +35,17 @@ frontend::task<> handler_of(exchange& call) {
     return handle_alter_configs(call, alteration::replacing);
   case api::incremental_alter_configs:
     return handle_alter_configs(call, alteration::incremental);
+  case api::offset_for_leader_epoch:
+    return handle_epoch_ends(call);
+  case api::describe_log_dirs:
+    return handle_describe_log_dirs(call);
+  case api::describe_producers:
+    return handle_describe_producers(call);
+  case api::describe_acls:
+    return handle_describe_acls(call);
+  case api::create_acls:
+  case api::delete_acls:
+    return handle_change_acls(call);
   default:
     return {};
   }

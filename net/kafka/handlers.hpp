@@ -42,6 +42,7 @@ frontend::task<bool> handle_request(exchange& call);
 
 frontend::task<> handle_fetch(exchange& call);
 frontend::task<> handle_list_offsets(exchange& call);
+frontend::task<> handle_epoch_ends(exchange& call);
 frontend::task<> handle_delete_records(exchange& call);
 frontend::task<> handle_init_producer_id(exchange& call);
 frontend::task<> handle_metadata(exchange& call);
@@ -50,7 +51,13 @@ frontend::task<> handle_create_topics(exchange& call);
 frontend::task<> handle_delete_topics(exchange& call);
 frontend::task<> handle_describe_configs(exchange& call);
 frontend::task<> handle_alter_configs(exchange& call, alteration how);
+frontend::task<> handle_describe_log_dirs(exchange& call);
+frontend::task<> handle_describe_producers(exchange& call);
+frontend::task<> handle_describe_acls(exchange& call);
+frontend::task<> handle_change_acls(exchange& call);
 
+/// The data directory, or "/" for a user who may not oversee the nodes.
+[[nodiscard]] std::string log_directory_for(const frontend::client_context& client);
 /// Waits a few seconds for a node that has just started to become a broker.
 frontend::task<> await_registration(exchange& call);
 /// Afterwards `client_context::may` is up to date for these, and a refusal is logged.

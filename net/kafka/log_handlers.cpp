@@ -1,4 +1,4 @@
-// Fetch, ListOffsets, DeleteRecords and InitProducerId.
+// Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords and InitProducerId.
 #include "actors/figures/kafka_metrics.hpp"
 #include "actors/rules/kafka/log_messages.hpp"
 #include "actors/rules/kafka/topic_configs.hpp"
@@ -53,13 +53,15 @@ fetch_call fetch_call_of(const fetch_message& message, const request& asked) {
                    .wait = message.refusal == error::none ? message.wait : milliseconds{0},
                    .client = asked.client_id,
                    .accepts_empty_batches = asked.format.version > 4,
-                   .accepts_zstd = asked.format.version >= 10};
+                   .accepts_zstd = asked.format.version >= 10,
+                   .accepts_control_batches = asked.format.version >= 11};
   for (const auto& topic : message.topics)
     for (const auto& each : topic.partitions) {
       if (each.outcome.is_ok())
         fetch.parts.push_back({std::string{topic.name}, static_cast<std::uint32_t>(each.index),
                                message_offset{static_cast<std::uint64_t>(each.position)},
-                               static_cast<std::uint64_t>(each.bytes_max), topic_id_of(topic.id)});
+                               static_cast<std::uint64_t>(each.bytes_max), topic_id_of(topic.id),
+                               each.current_epoch});
       else
         fetch.wait = {};
     }
@@ -103,8 +105,28 @@ std::function<void(client_answer&)> offset_receiver(log_partition& into) {
     } else if (const auto& found = std::get<found_offset>(answer); found.offset) {
       into.offset = static_cast<std::int64_t>(found.offset->value);
       into.timestamp = found.timestamp;
+      into.leader_epoch = found.leader_epoch;
     }
   };
+}
+
+offset_query epoch_query_of(std::int64_t leader_epoch) {
+  return {.what = offset_query::kind::epoch_end,
+          .leader_epoch = static_cast<std::int32_t>(leader_epoch)};
+}
+
+/// Any grant on the topic suffices, so that a lag monitor needs no access to the records.
+frontend::task<> find_offsets(frontend::client_context& client, log_topics& topics,
+                              offset_query (*query_of)(std::int64_t)) {
+  co_await refuse_topics_without(need::kind::know, client, topics);
+  call_batch calls{client};
+  for (auto& topic : topics)
+    for (auto& each : topic.partitions)
+      if (each.outcome.is_ok())
+        calls.add(find_offset_call{std::string{topic.name}, static_cast<std::uint32_t>(each.index),
+                                   query_of(each.position), each.current_epoch},
+                  offset_receiver(each));
+  co_await calls.run();
 }
 
 /// The only value of a key may be among the oldest records.
@@ -160,16 +182,16 @@ frontend::task<> handle_list_offsets(exchange& call) {
   auto topics = read_list_offsets(call.in);
   if (!call.in.good())
     co_return;
-  co_await refuse_topics_without(need::kind::read, call.client, topics);
-  call_batch calls{call.client};
-  for (auto& topic : topics)
-    for (auto& each : topic.partitions)
-      if (each.outcome.is_ok())
-        calls.add(find_offset_call{std::string{topic.name}, static_cast<std::uint32_t>(each.index),
-                                   offset_query_of(each.position)},
-                  offset_receiver(each));
-  co_await calls.run();
+  co_await find_offsets(call.client, topics, offset_query_of);
   write_list_offsets(call.out, topics);
+}
+
+frontend::task<> handle_epoch_ends(exchange& call) {
+  auto topics = read_epoch_ends(call.in);
+  if (!call.in.good())
+    co_return;
+  co_await find_offsets(call.client, topics, epoch_query_of);
+  write_epoch_ends(call.out, topics);
 }
 
 frontend::task<> handle_delete_records(exchange& call) {

@@ -3,6 +3,9 @@
 
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/kafka_metrics.hpp"
+#include "actors/partition_loads.hpp"
+#include "actors/rules/kafka/topic_configs.hpp"
+#include "storage/kafka/record_batch.hpp"
 #include "storage/model/request_names.hpp"
 
 namespace waybill::kafka {
@@ -13,6 +16,8 @@ namespace {
 constexpr milliseconds produce_timeout_min{1'000}, produce_timeout_max{300'000};
 
 constexpr milliseconds gaps_expected_for{10'000};
+/// A changed setting of a topic takes effect after this time.
+constexpr milliseconds settings_valid_for{250};
 
 bool is_retried(error code) {
   return code == error::unknown_topic_or_partition || code == error::not_leader_or_follower ||
@@ -72,31 +77,68 @@ void produce_handler::send_waiting(topic_map::iterator topic) {
       open(topic);
     return;
   }
-  // Beyond the limit the session would refuse a batch, and might take the next.
+  if (!to.waiting.empty() && client_.on().now() >= to.settings_expire)
+    return read_settings(topic);
   for (; !to.waiting.empty() && to.in_flight < client_.node().bounds().net.in_flight_max;
-       to.waiting.pop_front()) {
-    const auto& batch = to.waiting.front();
-    ++to.in_flight;
-    to.producer->publish({static_cast<std::uint32_t>(batch.partition->index),
-                          {},
-                          {},
-                          batch.of->frame.slice(batch.partition->records)},
-                         [this, topic, batch](const result<publish_outcome>& outcome) {
-                           const auto& why = outcome ? outcome->why : outcome.error();
-                           if (why.code == ec::none)
-                             confirm(batch, *outcome);
-                           settle(batch, {produce_error_of(why.code), why.detail});
-                           topic->second.is_stale |= why.code == ec::unknown_topic;
-                           --topic->second.in_flight;
-                           send_waiting(topic);
-                         });
-  }
+       to.waiting.pop_front())
+    send(topic, to.waiting.front());
+}
+
+void produce_handler::send(topic_map::iterator topic, const queued_batch& batch) {
+  auto& to = topic->second;
+  const auto records = batch.partition->records;
+  if (records.size() > to.batch_bytes_max)
+    return settle(batch, {error::message_too_large,
+                          "the batch has " + std::to_string(records.size()) +
+                              " bytes, and max.message.bytes of topic \"" + topic->first +
+                              "\" is " + std::to_string(to.batch_bytes_max)});
+  const auto append_time = to.has_append_time ? tls::time_now().time_since_epoch().count() : 0;
+  ++to.in_flight;
+  to.producer->publish(
+      {static_cast<std::uint32_t>(batch.partition->index),
+       {},
+       {static_cast<std::uint64_t>(append_time)},
+       batch.of->frame.slice(records)},
+      [this, topic, batch, append_time](const result<publish_outcome>& outcome) {
+        const auto& why = outcome ? outcome->why : outcome.error();
+        if (why.code == ec::none) {
+          confirm(batch, *outcome);
+          batch.partition->timestamp = append_time > 0 && !outcome->repeated ? append_time : -1;
+        } else if (is_backpressure(why.code) && !has_producer_id(batch.partition->records)) {
+          batch.of->ends_connection = true;
+        }
+        settle(batch, {produce_error_of(why.code), why.detail});
+        topic->second.is_stale |= why.code == ec::unknown_topic;
+        --topic->second.in_flight;
+        send_waiting(topic);
+      });
+}
+
+/// Without an answer, the last known ones apply.
+void produce_handler::read_settings(topic_map::iterator topic) {
+  topic->second.is_opening = true;
+  client_.ask(find_leaders_call{topic->first},
+              [this, topic, alive = std::weak_ptr{is_alive_}](const client_answer& answer) {
+                if (alive.expired())
+                  return;
+                auto& to = topic->second;
+                if (const auto* const found = std::get_if<topic_ptr>(&answer)) {
+                  const auto& configs = (*found)->kafka.configs;
+                  to.has_append_time = has_append_time(configs);
+                  if (options_.enforces_max_message_bytes)
+                    to.batch_bytes_max = max_message_bytes_of(configs).value_or(UINT64_MAX);
+                }
+                to.is_opening = false;
+                to.settings_expire = client_.on().now() + settings_valid_for;
+                send_waiting(topic);
+              });
 }
 
 void produce_handler::open(topic_map::iterator topic) {
   auto& to = topic->second;
   to.is_opening = true;
   to.is_stale = false;
+  to.settings_expire = {};
   to.producer.reset();
   to.producer = client_.open_producer(
       {topic->first, std::string{kafka_producer}},
@@ -116,6 +158,7 @@ void produce_handler::confirm(const queued_batch& batch, const publish_outcome& 
   metrics.edges->count(edge_protocol::kafka, {.confirmed = confirmed, .stored = outcome.messages});
   metrics.kafka->produced += confirmed;
   batch.partition->offset = static_cast<std::int64_t>(outcome.first.value);
+  batch.partition->log_start = static_cast<std::int64_t>(outcome.log_start.value);
 }
 
 void produce_handler::settle(const queued_batch& batch, status outcome) {
@@ -143,7 +186,7 @@ void produce_handler::finish(pending_produce& produce) {
     for (const auto& each : topic.partitions)
       if (!each.outcome.is_ok())
         ++errors.at(static_cast<std::size_t>(each.outcome.code) + 1);
-  then(produce.message);
+  then(produce);
 }
 
 } // namespace waybill::kafka

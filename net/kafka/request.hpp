@@ -19,6 +19,8 @@ struct request {
 /// The body of the response, after its header; none: the request is malformed.
 using response = std::optional<std::string>;
 
+using forced_epochs = std::map<std::string, std::uint64_t>;
+
 /// Any thread.
 class broker_list {
 public:
@@ -28,6 +30,11 @@ public:
   /// Whether a node has replicas that await `waybill cluster adopt`. Until then, an unknown topic
   /// may have records and positions.
   [[nodiscard]] virtual bool awaits_adoption() const = 0;
+  /// Whether this node reaches none of the others, which may well be serving without it.
+  [[nodiscard]] virtual bool is_cut_off() const = 0;
+  /// By topic: the sum of the epochs in which its partitions last got a leader by force, and so may
+  /// have lost records. The same pointer until it changes.
+  [[nodiscard]] virtual std::shared_ptr<const forced_epochs> forced() const = 0;
 
 protected:
   ~broker_list() = default;

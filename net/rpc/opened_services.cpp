@@ -147,20 +147,21 @@ public:
   kj::Promise<void> open(frontend::client_context& client, subscribe_call request,
                          std::function<wire::SubscribeOutcome::Builder()> outcome) {
     pending_reply reply;
-    source_ = client.subscribe(std::move(request), {}, *this,
-                               reply.with([this, outcome = std::move(outcome)](
-                                              result<frontend::subscription_info>&& opened) {
-                                 if (!opened)
-                                   return write(outcome().initError(), opened.error());
-                                 auto ok = outcome().initOk();
-                                 ok.setSubscription(thisCap());
-                                 ok.setStreamTarget(target_.id());
-                                 ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
-                                 ok.setPartitions(opened->partitions);
-                                 ok.setTopicId(opened->topic.value);
-                                 ok.setCreated(kj::arrayPtr(std::as_const(opened->created).data(),
-                                                            opened->created.size()));
-                               }));
+    source_ =
+        client.subscribe(std::move(request), {.memory = memory_, .yields_memory = true}, *this,
+                         reply.with([this, outcome = std::move(outcome)](
+                                        result<frontend::subscription_info>&& opened) {
+                           if (!opened)
+                             return write(outcome().initError(), opened.error());
+                           auto ok = outcome().initOk();
+                           ok.setSubscription(thisCap());
+                           ok.setStreamTarget(target_.id());
+                           ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
+                           ok.setPartitions(opened->partitions);
+                           ok.setTopicId(opened->topic.value);
+                           ok.setCreated(kj::arrayPtr(std::as_const(opened->created).data(),
+                                                      opened->created.size()));
+                         }));
     return reply.promise();
   }
 
@@ -255,8 +256,11 @@ private:
   }
 
   void delivered(std::size_t /*new_chunks*/) override {
-    while (unanswered_ < unanswered_deliveries_max && source_->may_deliver())
-      send(source_->take_chunks(delivery_bytes_max));
+    const auto& pool = memory_.pool();
+    // Each call stays in memory until the client has read it.
+    const auto is_short = [&pool] { return pool.used > pool.limit / 2; };
+    while (unanswered_ < (is_short() ? 1 : unanswered_deliveries_max) && source_->may_deliver())
+      send(source_->take_chunks(is_short() ? delivery_bytes_max / 4 : delivery_bytes_max));
   }
 
   /// Any answer is a sign of life, so nothing is sent while answers are due.
@@ -286,8 +290,12 @@ private:
 
   void send(const chunks& some) {
     ++unanswered_;
-    calls_.add(call_receiver(some).then([this] {
+    memory_reservation written{memory_};
+    for (const auto& each : some)
+      written.resize(written.bytes() + each.batch.size());
+    calls_.add(call_receiver(some).then([this, written = std::move(written)]() mutable {
       --unanswered_;
+      written.resize(0);
       if (std::exchange(is_probed_, false))
         source_->confirm_alive();
       delivered(0);
@@ -324,6 +332,7 @@ private:
   }
 
   frontend::node_services& node_;
+  const memory_account memory_{node_.memory().deliveries};
   wire::Receiver::Client receiver_;
   const call_stream::remote streamed_; ///< the same receiver
   call_stream::target target_{streamed_.over,

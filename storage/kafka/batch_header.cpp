@@ -31,7 +31,8 @@ constexpr batch_field first_offset{0, 8}, length{8, 12}, leader_epoch{12, 16}, m
 } // namespace field
 
 constexpr std::uint64_t current_magic = 2;
-constexpr std::uint64_t codec_bits = 0x07, transactional_bit = 0x10, control_bit = 0x20;
+constexpr std::uint64_t codec_bits = 0x07, append_time_bit = 0x08, transactional_bit = 0x10,
+                        control_bit = 0x20;
 
 failure bad_header(const char* what) {
   return {ec::malformed_batch, std::string{"the record batch "} + what};
@@ -42,6 +43,11 @@ failure bad_header(const char* what) {
 bool has_compression(std::string_view record_batch) {
   return record_batch.size() >= batch_header::bytes &&
          (field::attributes.read(record_batch) & codec_bits) != 0;
+}
+
+bool has_producer_id(std::string_view record_batch) {
+  return record_batch.size() >= batch_header::bytes &&
+         static_cast<std::int64_t>(field::producer_id.read(record_batch)) >= 0;
 }
 
 result<batch_header> read_batch_header(std::string_view batch) {
@@ -82,9 +88,11 @@ result<batch_header> read_batch_header(std::string_view batch) {
 void write_batch_header(const batch_header& header, std::string& batch) {
   field::first_offset.write(batch, header.first_offset);
   field::length.write(batch, batch.size() - field::length.end);
-  field::leader_epoch.write(batch, static_cast<std::uint64_t>(-1));
+  field::leader_epoch.write(batch, static_cast<std::uint64_t>(header.leader_epoch));
   field::magic.write(batch, current_magic);
-  field::attributes.write(batch, static_cast<std::uint64_t>(header.compression));
+  field::attributes.write(batch, static_cast<std::uint64_t>(header.compression) |
+                                     (header.is_append_time ? append_time_bit : 0) |
+                                     (header.is_control ? control_bit | transactional_bit : 0));
   field::last_offset_delta.write(batch, header.last_offset_delta);
   field::first_timestamp.write(batch, static_cast<std::uint64_t>(header.first_timestamp));
   field::highest_timestamp.write(batch, static_cast<std::uint64_t>(header.highest_timestamp));

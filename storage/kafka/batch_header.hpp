@@ -16,6 +16,9 @@ struct batch_header {
   std::int16_t producer_epoch = -1;
   std::int32_t first_sequence = -1;
   std::uint32_t records = 0;
+  // A producer's are ignored or refused.
+  std::int32_t leader_epoch = -1;
+  bool is_append_time = false, is_control = false;
 };
 
 /// Of a batch that a producer has sent. Checks its size and CRC. @errors as `convert`

@@ -70,6 +70,9 @@ struct parsed_record {
     in.skip_byte(); // attributes, of which none is defined
     fields.timestamp =
         static_cast<std::int64_t>(in.plus(static_cast<std::uint64_t>(batch.first_timestamp)));
+    fields.is_append_time = batch.is_append_time;
+    if (batch.is_append_time)
+      fields.timestamp = batch.highest_timestamp;
     in.plus(0); // the offset delta: offsets are the leader's to assign
     content = in.rest();
     const auto given_key = in.nullable_bytes(), given_value = in.nullable_bytes();
@@ -243,10 +246,15 @@ result<converted_batch> convert_plain(std::string_view records, const batch_head
 
 } // namespace
 
-result<converted_batch> convert(std::string_view record_batch, const conversion_limits& limits) {
-  const auto header = read_batch_header(record_batch);
+result<converted_batch> convert(std::string_view record_batch, const conversion_limits& limits,
+                                std::int64_t append_time) {
+  auto header = read_batch_header(record_batch);
   if (!header)
     return header.error();
+  if (append_time != 0) {
+    header->is_append_time = true;
+    header->highest_timestamp = append_time;
+  }
   if (header->records > limits.records_max)
     return failure{ec::batch_too_large, "the batch holds " + std::to_string(header->records) +
                                             " records, and kafka.batch-records-max is " +

@@ -40,9 +40,13 @@ public:
     if (header_.records == 0) {
       header_.first_offset = offset.value;
       header_.first_timestamp = header_.highest_timestamp = timestamp;
+      header_.leader_epoch = options_.leader_epoch;
+      header_.is_append_time = own && own->fields.is_append_time;
       header_.compression =
           options_.compression.value_or(own ? own->fields.compression : codec::none);
     }
+    // Copied records may have been batched anew, and that type gives all the same time.
+    header_.is_append_time &= timestamp == header_.first_timestamp;
     before_value_.clear();
     byte_writer out{before_value_};
     out.u8(0); // attributes
@@ -140,6 +144,24 @@ shared_bytes encode_gap(offset_range gap) {
   std::string bytes(batch_header::bytes, '\0');
   write_batch_header({.first_offset = gap.first.value,
                       .last_offset_delta = static_cast<std::uint32_t>(offsets - 1)},
+                     bytes);
+  return shared_bytes{std::move(bytes)};
+}
+
+shared_bytes encode_marker(message_offset next, std::int32_t leader_epoch) {
+  constexpr std::string_view commit_key{"\0\0\0\1", 4}, value{"\0\0\0\0\0\0", 6};
+  std::string record(3, '\0'); // attributes, and the deltas of time and offset
+  put_field(record, commit_key);
+  put_field(record, value);
+  record += '\0'; // no headers
+  std::string bytes(batch_header::bytes, '\0');
+  put_field(bytes, record);
+  write_batch_header({.first_offset = next.value - 1,
+                      .producer_id = 0,
+                      .producer_epoch = 0,
+                      .records = 1,
+                      .leader_epoch = leader_epoch,
+                      .is_control = true},
                      bytes);
   return shared_bytes{std::move(bytes)};
 }

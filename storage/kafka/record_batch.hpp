@@ -29,12 +29,15 @@ struct converted_batch {
 
 /// Whether conversion may take much longer than the size of these bytes suggests.
 [[nodiscard]] bool has_compression(std::string_view record_batch);
+/// Whether its producer is idempotent.
+[[nodiscard]] bool has_producer_id(std::string_view record_batch);
 
-/// @param record_batch exactly one
+/// @param record_batch exactly one @param append_time replaces the records' timestamps; 0: none
 /// @errors `damaged`: a wrong CRC; `malformed_batch`, also for a control or transactional batch;
 /// `version_unsupported`: another magic; `message_too_large`, `batch_too_large`
 [[nodiscard]] result<converted_batch> convert(std::string_view record_batch,
-                                              const conversion_limits& limits);
+                                              const conversion_limits& limits,
+                                              std::int64_t append_time = 0);
 
 struct encoding_options {
   message_offset first_offset{}; ///< of the stored batch
@@ -46,6 +49,7 @@ struct encoding_options {
   std::optional<codec> compression{};
   bool accepts_zstd = true;                ///< else what would be zstd is not compressed
   header_decoder decode_headers = nullptr; ///< for messages of other protocols
+  std::int32_t leader_epoch = -1;
 };
 
 struct encoded_batch {
@@ -60,5 +64,8 @@ struct encoded_batch {
 
 /// A batch without records that moves a consumer past these offsets, or past 2^31 - 1 of them.
 [[nodiscard]] shared_bytes encode_gap(offset_range gap);
+/// A control batch that moves a consumer to `next`. librdkafka takes an empty batch for a record
+/// that did not fit, but older clients hand a control record to their application.
+[[nodiscard]] shared_bytes encode_marker(message_offset next, std::int32_t leader_epoch);
 
 } // namespace waybill::kafka

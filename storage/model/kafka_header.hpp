@@ -21,6 +21,7 @@ struct header_fields {
   bool has_empty_key = false; ///< else an empty key is null
   /// The headers with a null value, ascending. The one after this header is number 0.
   std::vector<std::uint32_t> null_headers{};
+  bool is_append_time = false; ///< the node has set `timestamp`, not the producer
 };
 
 /// Replaces `value`.

@@ -109,6 +109,10 @@ struct node_memory {
   const pool_ptr read_ahead = std::make_shared<memory_pool>();
   /// Messages that wait for consumers to read them.
   const pool_ptr deliveries = std::make_shared<memory_pool>();
+  /// Compressed batches of Kafka's clients while they are converted.
+  const pool_ptr unpacking = std::make_shared<memory_pool>();
+  /// What replicas remember of producers and idempotency keys.
+  const pool_ptr producers = std::make_shared<memory_pool>();
   /// AMQP connections that are not read, because `publishes` has no room for them.
   std::atomic<std::uint64_t> blocked_connections{0};
 };

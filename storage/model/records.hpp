@@ -151,6 +151,7 @@ struct group_record {
   /// For release, where only `purged` leaves them, if set. For restore, one, which `purged` spans.
   std::vector<std::uint64_t> items{};
   trash_exit exit = trash_exit::expired; ///< for release
+  std::int32_t leader_epoch = -1;        ///< for commit
   friend bool operator==(const group_record&, const group_record&) = default;
 };
 
@@ -324,7 +325,8 @@ struct group_counts {
 struct group_position {
   std::optional<message_offset> offset{}; ///< none: nothing is committed yet
   std::string metadata{};
-  std::uint64_t fence = 0; ///< the highest that a commit has had
+  std::uint64_t fence = 0;        ///< the highest that a commit has had
+  std::int32_t leader_epoch = -1; ///< as the client has named it
   friend bool operator==(const group_position&, const group_position&) = default;
 };
 

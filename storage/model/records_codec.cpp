@@ -314,6 +314,7 @@ void put(format::GroupRecord::Builder out, const group_record& r) {
   if (!r.metadata.empty())
     out.setMetadata(data_of(r.metadata));
   out.setFence(r.fence);
+  out.setLeaderEpoch(r.leader_epoch);
   if (r.discard != discard_terms{})
     put(out.initDiscard(), r.discard);
   put_list([&](unsigned n) { return out.initUnfetched(n); }, r.unfetched);
@@ -336,7 +337,8 @@ group_record take(format::GroupRecord::Reader in) {
                       .fence = in.getFence(),
                       .discard = take(in.getDiscard()),
                       .unfetched = take_list<offset_range>(in.getUnfetched()),
-                      .exit = detail::trash_exit_of(in.getExit())};
+                      .exit = detail::trash_exit_of(in.getExit()),
+                      .leader_epoch = in.getLeaderEpoch()};
   for (const auto id : items)
     record.items.push_back(id);
   return record;

@@ -119,9 +119,11 @@ inline void put(format::GroupPosition::Builder out, const group_position& p) {
   out.setOffset(p.offset.value_or(message_offset{}).value);
   out.setMetadata(data_of(p.metadata));
   out.setFence(p.fence);
+  out.setLeaderEpoch(p.leader_epoch);
 }
 inline group_position take(format::GroupPosition::Reader in) {
-  return {message_offset{in.getOffset()}, bytes_of(in.getMetadata()), in.getFence()};
+  return {message_offset{in.getOffset()}, bytes_of(in.getMetadata()), in.getFence(),
+          in.getLeaderEpoch()};
 }
 
 inline void put(format::ExpiryRun::Builder out, const expiry_run& r) {

@@ -210,9 +210,8 @@ def limits_hold_and_idle_groups_expire(node: KafkaNode) -> None:
             idle.commit(1)
             with Member(node.address, "busy", "orders") as extra:
                 must("the group is full", first_error(extra).code() == KafkaError.GROUP_MAX_SIZE_REACHED, extra.errors)
-            with outsider(node.address, "third") as client:
-                error = refusal(lambda: client.commit(offsets=[TopicPartition("orders", 0, 1)], asynchronous=False))
-                must("there are enough groups", error.code() == KafkaError.POLICY_VIOLATION, error)
+            with Member(node.address, "third", "orders") as third:
+                must("enough groups have members", first_error(third).code() == KafkaError.POLICY_VIOLATION, third.errors)
         until("only the idle group expires", lambda: list(listed_groups(node.address)) == ["busy"])
         must("with its positions", list(native_groups(node, "orders")) == ["busy"])
 

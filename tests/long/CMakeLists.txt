@@ -40,6 +40,10 @@ waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
 waybill_long_run(kafka_chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 5 --rate 100 --no-amqp
           --no-http)
+waybill_long_run(kafka_burst HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/kafka/backpressure_test.py --bin ${apps} --megabytes 60)
+waybill_long_run(kafka_groups HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/kafka/group_scale_test.py --bin ${apps} --groups 20000)
 waybill_long_run(kafka_suite HOURS 2 PROGRAMS waybilld waybill
   COMMAND ${tests}/kafka/librdkafka_suite.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(kafka_comparison HOURS 1 PROGRAMS waybilld waybill

@@ -233,10 +233,13 @@ void add_kafka_drivers(limit_drivers& to) {
   add_kafka_driver(to, "kafka.members-max=1", [](kafka_scene& s) {
     CHECK(s.join("billing") == kafka::error::none);
     CHECK(s.join("billing") == kafka::error::group_max_size_reached);
+    s.house.expect_near("kafka.members-max");
   });
   add_kafka_driver(to, "kafka.groups-max=1", [](kafka_scene& s) {
-    CHECK(s.commit("billing") == kafka::error::none);
-    CHECK(s.commit("shipping") == kafka::error::policy_violation);
+    CHECK(s.commit("idle") == kafka::error::none);
+    CHECK(s.join("billing") == kafka::error::none);
+    CHECK(s.join("shipping") == kafka::error::policy_violation);
+    s.house.expect_near("kafka.groups-max");
   });
 }
 

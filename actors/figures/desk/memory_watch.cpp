@@ -20,6 +20,9 @@ std::uint64_t publisher_denials(const node_memory& of) {
 memory_watch::memory_watch(desk_scope& scope)
     : scope_{scope}, alarm_{alarms_of(*scope.self), "memory-full", "memory.bytes-max",
                             alarm_level::warning},
+      producers_{alarms_of(*scope.self), "memory.bytes-max", "the producers' state",
+                 near_limit{std::min<std::uint64_t>(scope.node->figures->memory->producers->limit,
+                                                    1ULL << 59U)}},
       denials_{publisher_denials(*scope.node->figures->memory)} {
   look();
 }
@@ -39,6 +42,7 @@ void memory_watch::look() {
   } else if (alarm_.is_raised() && now - denied_at_ >= memory_alarm_lasts) {
     alarm_.take_back("publishers are no longer blocked");
   }
+  producers_.look(memory.producers->used);
   scope_.after(memory_look_every, [this] { look(); });
 }
 

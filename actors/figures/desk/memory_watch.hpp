@@ -17,6 +17,7 @@ private:
 
   desk_scope& scope_;
   standing_alarm alarm_;
+  limit_gauge producers_;
   std::uint64_t denials_;
   milliseconds denied_at_{};
 };

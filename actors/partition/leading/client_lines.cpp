@@ -5,7 +5,7 @@ namespace waybill {
 
 void client_lines::publish(publish_desk& to, const publisher_actor& session,
                            const publish_request& request) {
-  const auto memory = std::make_shared<memory_reservation>(uncommitted_);
+  const auto memory = std::make_shared<memory_reservation>(load_->memory);
   receipt_to answer = [this, session, memory](publish_outcome outcome) {
     receipts_[session].push_back(std::move(outcome));
   };
@@ -16,6 +16,22 @@ void client_lines::publish(publish_desk& to, const publisher_actor& session,
       ec::overloaded,
       "the uncommitted messages of " + scope_.name() +
           " have reached what its leader's memory.bytes-max allows; try again later"};
+  to.publish(refused, std::move(answer));
+}
+
+void client_lines::publish(publish_desk& to, const publisher_actor& session,
+                           const publish_request& request, const ticket_ptr& ticket) {
+  if (const auto& pool = *scope_.node->figures->memory->producers; pool.used > pool.limit)
+    to.forget_old_producers();
+  receipt_to answer = [this, session, ticket](publish_outcome outcome) {
+    if (ticket->is_halted && is_backpressure(outcome.why.code))
+      *ticket->is_halted = true;
+    receipts_[session].push_back(std::move(outcome));
+  };
+  if (!ticket->is_halted || !*ticket->is_halted)
+    return to.publish(request, std::move(answer));
+  auto refused = request;
+  refused.refused = behind_refused_batch();
   to.publish(refused, std::move(answer));
 }
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "actors/partition/leading/leader_scope.hpp"
+#include "actors/partition_loads.hpp"
 #include "actors/rules/serving/publish_desk.hpp"
-#include "storage/model/memory_pool.hpp"
 
 #include <map>
 #include <optional>
@@ -17,6 +17,9 @@ public:
   /// Hands a session's batch to `to`. It counts as the partition's memory until it is answered,
   /// even if its sender has given up. Without room, a new batch is refused.
   void publish(publish_desk& to, const publisher_actor& session, const publish_request& request);
+  /// Likewise for a batch that its session has found room for.
+  void publish(publish_desk& to, const publisher_actor& session, const publish_request& request,
+               const ticket_ptr& ticket);
   /// @pre the consumer has joined, for this and for `deliver`
   [[nodiscard]] settlement_to settlements_for(consumer_id who);
   void deliver(consumer_id who, chunks messages);
@@ -34,7 +37,8 @@ private:
   void left(consumer_id who) override;
 
   const leader_scope& scope_;
-  const memory_account uncommitted_{scope_.node->figures->memory->uncommitted};
+  const std::shared_ptr<partition_load> load_ =
+      scope_.node->loads->of(scope_.partition, *scope_.node->figures->memory);
   std::map<consumer_id, receiver_actor> sessions_;
   std::map<caf::actor_addr, consumer_id> consumers_;
   std::map<publisher_actor, publish_outcomes> receipts_;

@@ -1,6 +1,7 @@
 // What a leader counts, and the figures that it makes of its state.
 #include "actors/partition/leading/figures_teller.hpp"
 
+#include "actors/figures/connection_registry.hpp"
 #include "actors/partition/leading/lookup_desk.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
@@ -57,9 +58,17 @@ void figures_teller::applied(const entry& e, const applied_entry& changes, const
     tally_->published(e, is_publish(e.kind));
   if (const auto* const record = std::get_if<decision_record>(&changes.record))
     tally_->decided(*record);
-  if (const auto* const record = std::get_if<group_record>(&changes.record);
-      record && is_expiry(*record))
-    tally_->group_expired(record->group);
+  if (const auto* const record = std::get_if<group_record>(&changes.record)) {
+    if (is_expiry(*record))
+      tally_->group_expired(record->group);
+    if (record->action == group_action::commit) {
+      constexpr std::size_t committers_max = 100;
+      std::erase(committers_, record->group);
+      committers_.push_back(record->group);
+      if (committers_.size() > committers_max)
+        committers_.pop_front();
+    }
+  }
   tally_->transactions_expired(changes.expired_transactions);
   if (const auto* const record = std::get_if<delivery_record>(&changes.record))
     count_settled(*record);
@@ -98,24 +107,41 @@ void figures_teller::count_delivered(consumer_id who, const chunks& messages) {
 
 void figures_teller::turned() {
   const auto now = leader_.time().steady();
-  const auto groups = leader_.state().groups().group_count();
+  const auto& state = leader_.state().groups();
+  const auto groups = state.group_count() > scope_.node->bounds.delivery.groups_max
+                          ? state.counted_groups()
+                          : state.group_count();
   if (now < next_ && groups == groups_told_) // who has made a group expects to find it
     return leader_.wake_at(next_);
   groups_told_ = groups;
   next_ = now + tell_figures_every;
   auto made = figures();
   // The members of Kafka's groups come and go without an event at the leader.
-  if (std::ranges::any_of(made.view->groups, [](const group_view& each) {
-        return each.policy.kind == group_kind::offsets;
-      }))
+  if (state.counted_groups() < state.group_count())
     leader_.wake_at(now + 3 * tell_figures_every);
   place_->put(std::move(made));
+}
+
+/// Among very many groups, those of Kafka's are left out that have neither members nor commits.
+std::vector<std::string> figures_teller::reported_groups() const {
+  const auto& groups = leader_.state().groups();
+  if (groups.group_count() <= scope_.node->bounds.delivery.groups_max)
+    return groups.group_names();
+  auto names = scope_.node->figures->clients->groups_with_members(scope_.topic);
+  names.insert(names.end(), committers_.begin(), committers_.end());
+  for (auto& each : leader_.leases().active_groups())
+    if (groups.policy_of(each)->kind != group_kind::offsets)
+      names.push_back(std::move(each));
+  std::ranges::sort(names);
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
 }
 
 partition_figures figures_teller::figures() const {
   partition_figures made;
   made.topic = scope_.topic;
-  made.view = std::make_shared<const partition_view>(view_without_store(scope_, leader_));
+  made.view = std::make_shared<const partition_view>(
+      view_without_store(scope_, leader_, reported_groups()));
   made.told = leader_.time().steady();
   made.counted = tally_->counted();
   made.took = tally_->took();
@@ -131,7 +157,7 @@ partition_figures figures_teller::figures() const {
   const auto& groups = leader_.state().groups();
   // The order is that of `leader_limits`.
   made.fill = {leader_.log().uncommitted(),
-               groups.group_count(),
+               groups.counted_groups(),
                leader_.state().senders().count_asked_for(),
                groups.timed_count(),
                groups.transactions().undecided().size(),

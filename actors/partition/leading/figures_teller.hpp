@@ -8,6 +8,8 @@
 
 #include <optional>
 
+#include <deque>
+
 namespace waybill {
 
 class figures_teller final : public partition_observer {
@@ -36,6 +38,7 @@ private:
   void turned() override;
 
   void count_settled(const delivery_record& record);
+  [[nodiscard]] std::vector<std::string> reported_groups() const;
   [[nodiscard]] partition_figures figures() const;
   [[nodiscard]] group_figures figures_of(const group_view& view, const group_fill& fill) const;
 
@@ -47,6 +50,7 @@ private:
   std::optional<leader_tally> tally_;
   milliseconds next_{}; ///< no figures are told before
   std::size_t groups_told_ = 0;
+  std::deque<std::string> committers_; ///< the last groups that have committed, each once
 };
 
 } // namespace waybill

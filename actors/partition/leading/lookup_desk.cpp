@@ -48,7 +48,8 @@ caf::result<T> lookup_desk::ask_backup_service(Question... question) const {
 
 // ---- The state ----------------------------------------------------------------------------------
 
-partition_view view_without_store(const leader_scope& scope, leader& lead) {
+partition_view view_without_store(const leader_scope& scope, leader& lead,
+                                  std::span<const std::string> groups) {
   const auto& record = lead.in_sync().record();
   partition_view view;
   view.number = scope.partition.number;
@@ -74,7 +75,7 @@ partition_view view_without_store(const leader_scope& scope, leader& lead) {
                        counts.rolled_back.count, counts.expired.count};
   if (!table.undecided().empty())
     view.transactions.oldest = table.undecided().begin()->second.prepared;
-  view.groups = lead.leases().views();
+  view.groups = lead.leases().views(groups);
   for (auto& each : view.groups) {
     if (each.policy.kind == group_kind::offsets)
       each.consumers = scope.node->figures->clients->member_count(scope.topic, each.group);
@@ -85,9 +86,10 @@ partition_view view_without_store(const leader_scope& scope, leader& lead) {
 }
 
 partition_view lookup_desk::describe() const {
-  auto view = view_without_store(scope_, leader_);
-  if (leader_.has_begun())
-    log_extent::read(*scope_.node->data, scope_.partition).add_to(view);
+  if (!leader_.has_begun())
+    return view_without_store(scope_, leader_, {});
+  auto view = view_without_store(scope_, leader_, leader_.state().groups().group_names());
+  log_extent::read(*scope_.node->data, scope_.partition).add_to(view);
   return view;
 }
 
@@ -97,7 +99,7 @@ caf::result<finding> lookup_desk::explain(const std::string& group) const {
   const auto now = scope_.now();
   const auto& groups = leader_.state().groups();
   const auto& leases = leader_.leases();
-  auto views = view_without_store(scope_, leader_).groups;
+  auto views = view_without_store(scope_, leader_, {&group, 1}).groups;
   group_facts facts;
   facts.topic = scope_.topic;
   facts.partition = scope_.partition.number;

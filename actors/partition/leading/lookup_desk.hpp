@@ -10,7 +10,8 @@
 namespace waybill {
 
 /// As `partition_figures::view`.
-[[nodiscard]] partition_view view_without_store(const leader_scope& scope, leader& lead);
+[[nodiscard]] partition_view view_without_store(const leader_scope& scope, leader& lead,
+                                                std::span<const std::string> groups);
 
 class lookup_desk {
 public:

@@ -1,6 +1,7 @@
 // Which event makes a leader look at which gauge.
 #include "actors/partition/leading/partition_gauges.hpp"
 
+#include "actors/figures/connection_registry.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
 
 #include <algorithm>
@@ -13,6 +14,9 @@ partition_gauges::partition_gauges(const leader_scope& scope, leader& lead)
                 near_limit{scope.node->bounds.partitions.waiting_max}),
       groups_(alarms_of(*scope.self), "delivery.groups-max", scope.name(),
               near_limit{scope.node->bounds.delivery.groups_max}),
+      all_groups_(alarms_of(*scope.self), "delivery.groups-max",
+                  scope.name() + ", with Kafka's groups",
+                  near_limit{all_groups_max(scope.node->bounds.delivery)}),
       producers_(alarms_of(*scope.self), "producers.producers-max", scope.name(),
                  near_limit{scope.node->bounds.producers.producers_max}),
       timed_(alarms_of(*scope.self), "delivery.timed-max", scope.name(),
@@ -37,15 +41,15 @@ void partition_gauges::looked_at_letters(const std::string& group) {
 
 /// Alarms that stood under an earlier leader are raised again.
 void partition_gauges::leads() {
-  for (const auto& group : groups().group_names()) {
-    warn(group, {});
+  warn_all({});
+  for (const auto& group : watched_groups())
     rose(group);
-  }
 }
 
 void partition_gauges::appended(const entry&) { requests_.rose(leader_.log().uncommitted()); }
 
 void partition_gauges::applied(const entry& e, const applied_entry& changes, const own_entry&) {
+  producer_memory_.resize(leader_.state().producer_bytes());
   if (e.message_count > 0)
     timed_.rose(groups().timed_count());
   switch (e.kind) {
@@ -80,7 +84,8 @@ void partition_gauges::applied_group(const group_record& record) {
   else if (record.action != group_action::update && record.action != group_action::let_go &&
            !record.group.empty())
     warn(record.group, leader_.state().keeper().warned_below());
-  groups_.look(groups().group_count());
+  groups_.look(groups().counted_groups());
+  all_groups_.look(groups().group_count());
 }
 
 /// A removal that a new leader replays may have been reported, but one report too many is better
@@ -132,14 +137,30 @@ void partition_gauges::rose(const std::string& group) {
 
 void partition_gauges::look_by(milliseconds when) { due_ = std::min(due_.value_or(when), when); }
 
+/// Ascending. Among very many groups, Kafka's are watched only while they have members.
+std::vector<std::string> partition_gauges::watched_groups() const {
+  if (groups().group_count() <= scope_.node->bounds.delivery.groups_max)
+    return groups().group_names();
+  auto names = scope_.node->figures->clients->groups_with_members(scope_.topic);
+  std::erase_if(names, [this](const std::string& each) { return !groups().has_group(each); });
+  std::ranges::copy(leader_.leases().active_groups(), std::back_inserter(names));
+  std::ranges::sort(names);
+  return names;
+}
+
 /// This look also takes alarms back.
 void partition_gauges::look() {
   requests_.look(leader_.log().uncommitted());
-  groups_.look(groups().group_count());
+  groups_.look(groups().counted_groups());
+  all_groups_.look(groups().group_count());
   producers_.look(leader_.state().senders().count_asked_for());
   timed_.look(groups().timed_count());
   due_.reset();
-  for (const auto& group : groups().group_names()) {
+  const auto watched = watched_groups();
+  std::erase_if(of_groups_, [&watched](const auto& each) {
+    return !each.second.unread.is_raised() && !std::ranges::binary_search(watched, each.first);
+  });
+  for (const auto& group : watched) {
     auto& each = of(group);
     each.look(*leader_.leases().fill_of(group), leader_.time().steady());
     if (const auto next = each.next())
@@ -169,6 +190,8 @@ void partition_gauges::warn(const std::string& group, message_offset endangered_
     return;
   const auto unread = groups().unread_below(group, endangered_below);
   const auto dropped = counts->dropped_unread.count - counts->dropped_seen;
+  if (unread + dropped == 0 && !of_groups_.contains(group))
+    return;
   auto& gauges = of(group);
   auto& alarm = gauges.unread;
   const auto news = gauges.dropped.look(dropped);

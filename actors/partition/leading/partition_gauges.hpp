@@ -5,6 +5,7 @@
 #include "actors/partition/leading/group_gauges.hpp"
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/rules/replication/leader.hpp"
+#include "storage/model/memory_pool.hpp"
 
 #include <map>
 #include <optional>
@@ -39,6 +40,7 @@ private:
   void tell_expired(const group_record& record, const applied_entry& changes) const;
   void rose(const std::string& group);
   void look();
+  [[nodiscard]] std::vector<std::string> watched_groups() const;
   void look_by(milliseconds when);
   void warn(const std::string& group, message_offset endangered_below);
   void warn_all(message_offset endangered_below);
@@ -47,10 +49,11 @@ private:
 
   const leader_scope& scope_;
   leader& leader_;
-  limit_gauge requests_, groups_, producers_, timed_;
+  limit_gauge requests_, groups_, all_groups_, producers_, timed_;
   standing_alarm unclaimed_; ///< retention takes messages that no group was there to read
   std::map<std::string, group_gauges> of_groups_;
   std::optional<milliseconds> due_; ///< the next look
+  memory_reservation producer_memory_{memory_account{scope_.node->figures->memory->producers}};
 };
 
 } // namespace waybill

@@ -243,7 +243,8 @@ topic_view::place own_copy::place() const {
             {ec::none, {}},
             is_out_of_service_,
             led->node,
-            all_.peers.clients_of(led->node)};
+            all_.peers.clients_of(led->node),
+            led->leading};
   if (is_out_of_service_ || !all_.peers.is_cut_off())
     return {partition_leader_actor{}, why_, is_out_of_service_};
   return {partition_leader_actor{},

@@ -10,7 +10,34 @@ namespace waybill {
 deliveries::impl::impl(const groups_state::content& replicated, wall_time last_stamp)
     : state{replicated}, latest{last_stamp} {
   for (const auto& [name, each] : state.groups)
-    add(each);
+    if (!is_dormant(each))
+      add(each);
+}
+
+bool deliveries::impl::is_dormant(const group& g) const {
+  return g.policy().kind == group_kind::offsets && g.attempts().empty() && state.timed.empty() &&
+         state.expiries.size() == 0;
+}
+
+auto deliveries::impl::find(std::string_view name) -> member* {
+  if (const auto found = groups.find(name); found != groups.end())
+    return &found->second;
+  const auto dormant = state.groups.find(name);
+  return dormant == state.groups.end() ? nullptr : &add(dormant->second);
+}
+
+auto deliveries::impl::peek(std::string_view name) const -> std::optional<member_view> {
+  if (const auto found = groups.find(name); found != groups.end())
+    return member_view{found->second.state, found->second.leading};
+  if (const auto found = state.groups.find(name); found != state.groups.end())
+    return member_view{found->second, of_dormant};
+  return std::nullopt;
+}
+
+void deliveries::impl::wake_all() {
+  if (groups.size() < state.groups.size())
+    for (const auto& [name, each] : state.groups)
+      find(name);
 }
 
 deliveries::deliveries(const groups_state& state, wall_time last_stamp)
@@ -30,17 +57,14 @@ groups_listener* deliveries::listener(const moment& now, proposal_number own) {
   return impl_.get();
 }
 
-dispatch& deliveries::impl::add(const group& g) {
-  return groups
-      .emplace(g.name(), member{g, dispatch{state.bounds, state.timed, state.transactions}})
-      .first->second.leading;
-}
-
-void deliveries::impl::created(const group& g) {
-  auto& leading = add(g);
-  if (begun) // a new group has no attempts to take over
-    leading.begin(g, gathered, applied_at, spread{0.5});
-  leading.expire_in_order(g, state.expiries, applied_at);
+auto deliveries::impl::add(const group& g) -> member& {
+  auto& added =
+      groups.emplace(g.name(), member{g, dispatch{state.bounds, state.timed, state.transactions}})
+          .first->second;
+  if (begun) // a new or dormant group has no attempts to take over
+    added.leading.begin(g, gathered, applied_at, spread{0.5});
+  added.leading.expire_in_order(g, state.expiries, applied_at);
+  return added;
 }
 
 void deliveries::impl::removed(const group& g) {
@@ -55,9 +79,11 @@ void deliveries::impl::removed(const group& g) {
 void deliveries::impl::timed_arrived(message_offset offset) {
   for (auto& [name, each] : groups)
     each.leading.arrived(each.state, offset, applied_at);
+  wake_all(); // these find it as they begin
 }
 
 void deliveries::impl::expiries_arrived() {
+  wake_all();
   for (auto& [name, each] : groups)
     each.leading.expire_in_order(each.state, state.expiries, applied_at);
 }
@@ -283,6 +309,11 @@ std::optional<proposal> deliveries::propose(const moment& told, double random, b
       each.leading.bury_waiting(each.state, impl_->gathered, now);
   }
   impl_->begun = true;
+  std::erase_if(impl_->groups, [this](const auto& each) {
+    const auto& [state, leading] = each.second;
+    return impl_->is_dormant(state) && leading.consumer_count() == 0 && leading.out_count() == 0 &&
+           !leading.has_pending_letters();
+  });
   auto next = impl_->gathered.next();
   if (next && letters == burials::postponed)
     for (auto& changes : next->record.groups)

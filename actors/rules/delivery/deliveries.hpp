@@ -145,6 +145,9 @@ public:
 
   // ---- For people and for the books. None or empty: there is no such group.
   [[nodiscard]] std::vector<group_view> views() const;
+  [[nodiscard]] std::vector<group_view> views(std::span<const std::string> groups) const;
+  /// Ascending. The others are Kafka's, and cost the leader no work.
+  [[nodiscard]] std::vector<std::string> active_groups() const;
   [[nodiscard]] std::vector<out_view> out() const;
   /// @pre the message is in the log
   [[nodiscard]] std::vector<standing> standings_of(message_offset offset) const;

@@ -17,11 +17,17 @@ struct deliveries::impl final : groups_listener {
     const group& state;
     dispatch leading;
   };
+  struct member_view {
+    const group& state;
+    const dispatch& leading;
+  };
 
   impl(const groups_state::content& replicated, wall_time last_stamp);
 
   const groups_state::content& state;
-  std::map<std::string, member, std::less<>> groups; ///< a member never moves
+  /// A member never moves. A dormant group has none: see `is_dormant`.
+  std::map<std::string, member, std::less<>> groups;
+  const dispatch of_dormant{state.bounds, state.timed, state.transactions};
   bool begun = false;
   bool is_closing = false;
   gathering gathered;
@@ -42,18 +48,20 @@ struct deliveries::impl final : groups_listener {
     latest = std::max(latest, told.wall);
     return {told.steady, latest};
   }
-  member* find(std::string_view name) {
-    const auto found = groups.find(name);
-    return found == groups.end() ? nullptr : &found->second;
-  }
+  /// Wakes a dormant group, until the next proposal.
+  member* find(std::string_view name);
+  [[nodiscard]] std::optional<member_view> peek(std::string_view name) const;
+  /// Kafka's groups get no deliveries. They need a dispatcher only while messages can expire.
+  [[nodiscard]] bool is_dormant(const group& g) const;
+  void wake_all();
   member* of(consumer_id who) {
     const auto found = consumers.find(who);
     return found == consumers.end() ? nullptr : found->second;
   }
-  dispatch& add(const group& g);
-  dispatch& of(const group& g) { return groups.at(g.name()).leading; }
+  member& add(const group& g);
+  dispatch& of(const group& g) { return find(g.name())->leading; }
 
-  void created(const group& g) override;
+  void created(const group& g) override { add(g); }
   void removed(const group& g) override;
   void policy_changed(const group& g) override { of(g).policy_changed(g, state.next); }
   void committed(offset_range messages) override;

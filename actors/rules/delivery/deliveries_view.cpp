@@ -8,7 +8,7 @@ namespace waybill {
 
 std::optional<purge_effect> deliveries::purge_of(std::string_view group,
                                                  message_offset before) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   if (!member)
     return std::nullopt;
   const auto end = std::min(before, impl_->state.next);
@@ -33,7 +33,7 @@ std::optional<purge_effect> deliveries::purge_of(std::string_view group,
 }
 
 std::optional<group_count> deliveries::count_of(std::string_view group) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   if (!member)
     return std::nullopt;
   const auto& [state, leading] = *member;
@@ -47,7 +47,7 @@ std::optional<group_count> deliveries::count_of(std::string_view group) const {
 }
 
 bool deliveries::has_letters(std::string_view group) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   if (!member)
     return false;
   const auto& [state, leading] = *member;
@@ -59,7 +59,7 @@ const std::string& deliveries::group_of(consumer_id who) const {
 }
 
 std::optional<group_fill> deliveries::fill_of(std::string_view group) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   if (!member)
     return std::nullopt;
   const auto& [state, leading] = *member;
@@ -84,36 +84,55 @@ std::optional<group_fill> deliveries::fill_of(std::string_view group) const {
 
 std::vector<consumer_view> deliveries::consumers_of(std::string_view group,
                                                     const moment& now) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   return member ? member->leading.consumer_views(now) : std::vector<consumer_view>{};
 }
 
 std::vector<consumer_view> deliveries::holders_of(std::string_view group) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   return member ? member->leading.holder_views() : std::vector<consumer_view>{};
 }
 
 std::optional<std::pair<message_offset, wall_time>>
 deliveries::next_delayed(std::string_view group, const moment& now) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   return member ? member->leading.next_delayed(now) : std::nullopt;
 }
 
 std::vector<std::string> deliveries::passed_limits(std::string_view group) const {
-  const auto* const member = impl_->find(group);
+  const auto member = impl_->peek(group);
   return member ? member->leading.passed_limits(member->state) : std::vector<std::string>{};
 }
 
+std::vector<std::string> deliveries::active_groups() const {
+  std::vector<std::string> names;
+  for (const auto& [name, each] : impl_->groups)
+    names.push_back(name);
+  return names;
+}
+
 std::vector<group_view> deliveries::views() const {
+  std::vector<std::string> names;
+  for (const auto& [name, each] : impl_->state.groups)
+    names.push_back(name);
+  return views(names);
+}
+
+std::vector<group_view> deliveries::views(std::span<const std::string> groups) const {
   std::vector<group_view> all;
-  for (const auto& [name, each] : impl_->groups) {
-    const auto& [state, leading] = each;
+  all.reserve(groups.size());
+  for (const auto& name : groups) {
+    const auto member = impl_->peek(name);
+    if (!member)
+      continue;
+    const auto& [state, leading] = *member;
     group_view view;
     view.group = name;
     view.policy = state.policy();
     view.start = state.start_offset();
     view.floor = state.floor();
-    view.committed = state.position().offset;
+    if (!is_negative(state.position().offset.value_or(view.floor)))
+      view.committed = state.position().offset;
     view.leased = leading.out_count() + leading.overflowed_count();
     view.delayed = leading.delayed_count();
     const auto unsettled = state.unsettled(impl_->state.next);
@@ -139,9 +158,11 @@ std::vector<group_view> deliveries::views() const {
 
 std::vector<out_view> deliveries::out() const {
   std::vector<out_view> all;
-  for (const auto& [name, each] : impl_->groups)
-    all.push_back({name, each.leading.out_ranges(), each.leading.delayed_ranges(),
-                   impl_->state.undecided_in(each.state).ranges()});
+  for (const auto& [name, state] : impl_->state.groups) {
+    const auto& leading = impl_->peek(name)->leading;
+    all.push_back({name, leading.out_ranges(), leading.delayed_ranges(),
+                   impl_->state.undecided_in(state).ranges()});
+  }
   return all;
 }
 
@@ -149,8 +170,8 @@ std::vector<standing> deliveries::standings_of(message_offset offset) const {
   using place = standing::place;
   const bool is_undecided = impl_->state.transactions.undecided_offsets().contains(offset);
   std::vector<standing> all;
-  for (const auto& [name, each] : impl_->groups) {
-    const auto& [state, leading] = each;
+  for (const auto& [name, state] : impl_->state.groups) {
+    const auto& leading = impl_->peek(name)->leading;
     const auto now = state.holds_letter(offset)         ? place::dead_letter
                      : state.settled().contains(offset) ? place::settled
                      : is_undecided                     ? place::undecided

@@ -49,7 +49,7 @@ group_snapshot group::snapshot() const {
     into.settled.erase(into.settled.begin());
   into.attempts = attempts_;
   into.dead_letters = dead_letters_;
-  into.counts = counts_;
+  into.counts = counts();
   into.position = position_;
   into.transfers = transfers_;
   for (const auto& [until, some] : skipped_)
@@ -69,18 +69,26 @@ tally group::settle(offset_range range) {
   return added;
 }
 
-void group::arrive(offset_range messages, meant_for whom) {
-  // Nothing before the start belongs to the group, also when the start lies ahead of the log.
+// Nothing before the start belongs to the group, also when the start lies ahead of the log.
+void group::follow(const message_offset& next) {
+  log_end_ = &next;
+  counted_to_ = std::max(next, start_);
+}
+
+group_counts group::counts() const {
+  auto all = counts_;
+  if (log_end_ && counted_to_ < *log_end_)
+    all.arrived += tally_of(offset_range{counted_to_, *log_end_});
+  return all;
+}
+
+void group::pass_over(offset_range messages) {
   messages.first = std::max(messages.first, start_);
   if (messages.first >= messages.end)
     return;
-  const auto all = tally_of(messages);
-  counts_.arrived += all;
-  if (whom == meant_for::others) {
-    const auto added = settle(messages);
-    WAYBILL_ASSERT(added == all); // a message that has just arrived cannot be settled yet
-    counts_.for_others += added;
-  }
+  const auto added = settle(messages);
+  WAYBILL_ASSERT(added == tally_of(messages)); // a message that has just arrived is not settled
+  counts_.for_others += added;
 }
 
 std::uint64_t group::ack(offset_range range) {
@@ -281,8 +289,9 @@ std::uint64_t group::digest(bool has_sums) const {
   std::vector<std::uint64_t> numbers{counts_.expired,      start_.value,           floor().value,
                                      settled_.count(),     settled_.range_count(), attempts_.size(),
                                      dead_letters_.size(), transfers_.size()};
+  const auto arrived = counts().arrived;
   for (const auto* each :
-       {&counts_.arrived, &counts_.acked, &counts_.dead, &counts_.redriven, &counts_.purged,
+       {&arrived, &counts_.acked, &counts_.dead, &counts_.redriven, &counts_.purged,
         &counts_.for_others, &counts_.skipped, &counts_.reopened, &counts_.dropped_unread}) {
     numbers.push_back(each->count);
     numbers.push_back(has_sums ? each->sum : 0);

@@ -16,9 +16,6 @@
 
 namespace waybill {
 
-/// Whether messages are meant for this group.
-enum class meant_for : std::uint8_t { this_group, others };
-
 /// Whether a change took effect. A change comes too late if its message is settled, or its attempt
 /// is recorded already. It then changes nothing, on every replica alike.
 enum class effect : std::uint8_t { none, changed };
@@ -43,7 +40,11 @@ public:
   /// A group that turns to the kind `offsets` gets its floor as its position.
   void set_policy(const group_policy& policy);
   void set_position(group_position position) { position_ = std::move(position); }
-  void arrive(offset_range messages, meant_for whom);
+  /// From now on the group counts the messages up to `next` as arrived, so that a batch costs the
+  /// same with any number of groups. @param next the partition's next offset; it outlives this
+  void follow(const message_offset& next);
+  /// Settles messages that have just arrived for another group.
+  void pass_over(offset_range messages);
   /// @returns the number of newly settled messages
   std::uint64_t ack(offset_range range);
   /// Settles undecided messages. If a seek had skipped them, none brings them back.
@@ -97,7 +98,7 @@ public:
   [[nodiscard]] const std::map<message_offset, attempts_state>& attempts() const noexcept {
     return attempts_;
   }
-  [[nodiscard]] const group_counts& counts() const noexcept { return counts_; }
+  [[nodiscard]] group_counts counts() const;
   [[nodiscard]] std::uint64_t dead_held() const noexcept { return dead_letters_.size(); }
   [[nodiscard]] std::vector<offset_range> dead_letter_ranges() const;
   [[nodiscard]] bool holds_letter(message_offset offset) const {
@@ -138,9 +139,16 @@ private:
   std::map<log_index, transfer_state> transfers_;
   std::set<message_offset> locked_; ///< the dead letters of all transfers
   std::map<wall_time, offset_set> skipped_;
-  group_counts counts_;
+  group_counts counts_; ///< `arrived` ends at `counted_to_`
+  message_offset counted_to_;
+  const message_offset* log_end_ = nullptr;
   group_position position_;
 };
+
+/// Kafka's clients may commit a negative number, to read it back. It settles nothing.
+[[nodiscard]] constexpr bool is_negative(message_offset position) {
+  return static_cast<std::int64_t>(position.value) < 0;
+}
 
 /// Whether such a discard also takes the messages that a seek has skipped.
 [[nodiscard]] bool takes_skipped(discard_cause cause);

@@ -11,6 +11,7 @@
 #include <map>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace waybill {
@@ -46,8 +47,21 @@ struct groups_state::content {
   message_offset dropped_below;
   /// The messages of `timed` that every group has settled. Their times matter only if they return.
   offset_set dormant;
-  std::uint64_t revivals = 0; ///< rises when such a message is needed again; not replicated
+  std::uint64_t revivals = 0;   ///< rises when such a message is needed again; not replicated
+  std::size_t kafka_groups = 0; ///< of the kind `offsets`
+  /// The lowest `group::first_needed`, which each fetch asks for; none: it has to be found again.
+  mutable std::optional<message_offset> lowest_needed;
 
+  group& insert(group made);
+  /// Runs a change of one group, and keeps `lowest_needed` if that cannot have moved.
+  template <class Change>
+  void change_one(const group* g, Change run) {
+    const auto known = std::exchange(lowest_needed, std::nullopt);
+    const auto is_ahead = [&] { return known && g != nullptr && g->first_needed() > *known; };
+    const bool was_ahead = is_ahead();
+    run();
+    lowest_needed = was_ahead && is_ahead() ? known : std::nullopt;
+  }
   [[nodiscard]] group* find(std::string_view name) {
     const auto found = groups.find(name);
     return found == groups.end() ? nullptr : &found->second;

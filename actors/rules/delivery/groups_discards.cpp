@@ -143,14 +143,19 @@ offset_set groups_state::content::out_of_reach_for_new_group() const {
   auto gone = out_of_reach();
   if (trash.seekable().empty())
     return gone;
-  const auto only_in_trash = common(trash.seekable().ranges(), settled_for_good().ranges());
-  for (const auto& [name, each] : groups) {
+  auto only_in_trash = common(trash.seekable().ranges(), settled_for_good().ranges());
+  std::multimap<std::string_view, const offset_set*> discarded;
+  for (const auto& [id, item] : trash.items())
+    discarded.emplace(item.label.group, &item.messages);
+  for (auto at = groups.begin(); at != groups.end() && !only_in_trash.empty(); ++at) {
+    const auto& [name, each] = *at;
     auto received = common(only_in_trash, each.settled().inside({each.start_offset(), next}));
-    for (const auto& [id, item] : trash.items())
-      if (item.label.group == name && !received.empty())
-        received = without(received, item.messages.ranges());
+    for (auto [item, end] = discarded.equal_range(name); item != end && !received.empty(); ++item)
+      received = without(received, item->second->ranges());
     for (const auto& range : received)
       gone.add(range);
+    if (!received.empty())
+      only_in_trash = without(only_in_trash, received);
   }
   return gone;
 }

@@ -21,7 +21,7 @@ groups_state::groups_state(const delivery_limits& limits, const partition_snapsh
   content_->is_closed = from.is_closed;
   content_->transactions = transaction_table{from.transactions};
   for (const auto& each : from.groups)
-    content_->groups.emplace(each.group, group{each});
+    content_->insert(group{each});
   content_->trash = trash_list{from.trash};
   content_->unclaimed = offset_set{from.unclaimed};
   content_->unkept = offset_set{from.unkept};
@@ -34,6 +34,13 @@ groups_state::~groups_state() = default;
 groups_state::groups_state(groups_state&&) noexcept = default;
 groups_state& groups_state::operator=(groups_state&&) noexcept = default;
 
+group& groups_state::content::insert(group made) {
+  made.follow(next);
+  kafka_groups += made.policy().kind == group_kind::offsets ? 1 : 0;
+  auto name = made.name();
+  return groups.emplace(std::move(name), std::move(made)).first->second;
+}
+
 offset_set groups_state::content::settled_in_common() const {
   offset_set common;
   if (groups.empty()) {
@@ -43,12 +50,13 @@ offset_set groups_state::content::settled_in_common() const {
   }
   common.add(
       {message_offset{}, next}); // a start may lie ahead of the log; what comes is not settled
-  for (const auto& [name, each] : groups)
-    common = offset_set::intersection(common, each.settled());
-  for (const auto& [name, each] : groups)
+  for (const auto& [name, each] : groups) {
+    if (each.floor() < common.end())
+      common = offset_set::intersection(common, each.settled());
     for (const auto& [until, some] : each.skipped())
       for (const auto& range : some.ranges())
         common.remove(range);
+  }
   for (const auto& range : transactions.undecided_offsets().ranges())
     common.remove(range);
   for (const auto& range : unclaimed.ranges())
@@ -140,11 +148,11 @@ void groups_state::apply_messages(offset_range messages, const std::optional<std
   if (messages.first == messages.end)
     return;
   content_->next = messages.end;
-  for (auto& [name, each] : content_->groups) {
-    const bool own = !only || *only == name;
-    each.arrive(messages, own ? meant_for::this_group : meant_for::others);
-  }
   if (only) {
+    content_->lowest_needed.reset();
+    for (auto& [name, each] : content_->groups)
+      if (name != *only)
+        each.pass_over(messages);
     auto& known = content_->addressed;
     if (!known.empty() && known.back().group == *only && known.back().offsets.end == messages.first)
       known.back().offsets.end = messages.end;
@@ -162,6 +170,7 @@ void groups_state::apply_prepared(message_offset first, std::vector<transaction_
 
 decision_record groups_state::apply(const decision_record& r, groups_listener* listener) {
   auto done = content_->transactions.decide(r);
+  content_->lowest_needed.reset();
   for (const auto& range : done.rolled_back)
     for (auto& [name, each] : content_->groups) {
       each.roll_back(range);
@@ -184,9 +193,7 @@ void groups_state::content::create(const group_record& r, groups_listener* liste
                           : offset_ranges{};
   const auto waiting = without(passed, settled_by_all.ranges());
   settle_for_good();
-  const auto& made =
-      groups.emplace(r.group, group{r, out_of_reach_for_new_group(), addressed, next})
-          .first->second;
+  const auto& made = insert(group{r, out_of_reach_for_new_group(), addressed, next});
   keep_unclaimed(made, waiting);
   const auto open = made.settled().outside({message_offset{}, next});
   for (const auto& range : open) {
@@ -218,6 +225,7 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
     discard(&gone, {cause, r.discard, all, dead_letters});
   if (listener)
     listener->removed(g);
+  kafka_groups -= g.policy().kind == group_kind::offsets ? 1 : 0;
   groups.erase(groups.find(g.name()));
   if (is_last) {
     unclaimed = {};
@@ -268,8 +276,9 @@ void groups_state::content::commit(group& g, const group_record& r, groups_liste
   if (g.policy().kind != group_kind::offsets || r.fence < g.position().fence)
     return;
   const auto floor = g.floor();
-  const bool goes_back = r.start < std::min(g.position().offset.value_or(floor), next);
-  g.set_position({r.start, r.metadata, r.fence});
+  const auto before = g.position().offset.value_or(floor);
+  const bool goes_back = r.start < std::min(is_negative(before) ? floor : before, next);
+  g.set_position({r.start, r.metadata, r.fence, r.leader_epoch});
   if (!r.unfetched.empty())
     discard(&g, {r.discard.cause, r.discard, r.unfetched});
   for (const auto& each : r.purged) {
@@ -304,7 +313,9 @@ void groups_state::content::change(group& g, const group_record& r, groups_liste
   case group_action::reopen:
     return;
   case group_action::update:
+    kafka_groups -= g.policy().kind == group_kind::offsets ? 1 : 0;
     g.set_policy(r.policy);
+    kafka_groups += g.policy().kind == group_kind::offsets ? 1 : 0;
     if (listener)
       listener->policy_changed(g);
     return;
@@ -327,6 +338,8 @@ void groups_state::content::change(group& g, const group_record& r, groups_liste
 void groups_state::apply(const group_record& r, groups_listener* listener) {
   if (listener && stops_proposals(r.action))
     listener->seek_begins(r);
+  if (r.action != group_action::commit)
+    content_->lowest_needed.reset();
   if (r.action == group_action::close || r.action == group_action::reopen)
     content_->is_closed = r.action == group_action::close;
   else if (r.action == group_action::restore)
@@ -336,7 +349,7 @@ void groups_state::apply(const group_record& r, groups_listener* listener) {
   else if (r.action == group_action::purge_backlog)
     content_->discard_backlog(r.start, discard_cause::purge, r.discard);
   else if (auto* const found = content_->find(r.group))
-    content_->change(*found, r, listener);
+    content_->change_one(found, [&] { content_->change(*found, r, listener); });
   else if (r.action == group_action::create)
     content_->create(r, listener);
   content_->prune();
@@ -406,8 +419,10 @@ std::vector<std::pair<std::string, message_offset>> groups_state::apply(const de
                                                                         groups_listener* listener) {
   std::vector<std::pair<std::string, message_offset>> buried;
   for (const auto& each : r.groups)
-    for (const auto offset : content_->apply(each, r.discard, listener))
-      buried.emplace_back(each.group, offset);
+    content_->change_one(content_->find(each.group), [&] {
+      for (const auto offset : content_->apply(each, r.discard, listener))
+        buried.emplace_back(each.group, offset);
+    });
   content_->prune();
   return buried;
 }
@@ -416,6 +431,7 @@ std::vector<message_offset> groups_state::apply(const redrive_record& r) {
   auto* const found = content_->find(r.group);
   if (!found)
     return {};
+  content_->lowest_needed.reset();
   if (!r.batch.empty())
     return found->release(r.dead_letters, group::fate::redriven);
   auto purged = found->release(r.dead_letters, group::fate::purged);
@@ -429,6 +445,7 @@ std::vector<message_offset> groups_state::apply(const redrive_record& r) {
 /// No seek and no later group gets what is dropped: `settled_by_all` says so.
 void groups_state::apply(const retention_record& r, groups_listener* listener) {
   auto& me = *content_;
+  me.lowest_needed.reset();
   const offset_range dropped{message_offset{}, std::min(r.dropped_below, me.next)};
   for (auto& [name, each] : me.groups) {
     me.discard(&each, {discard_cause::retention, r.discard, {&dropped, 1}});
@@ -477,11 +494,6 @@ void groups_state::snapshot(partition_snapshot& into) const {
   into.trash = content_->trash.snapshot();
   into.unclaimed = content_->unclaimed.ranges();
   into.unkept = content_->unkept.ranges();
-}
-
-std::vector<offset_range> groups_state::needed() const {
-  return content_->not_kept(content_->settled_in_common())
-      .outside({message_offset{}, content_->next});
 }
 
 } // namespace waybill

@@ -49,6 +49,11 @@ protected:
   ~groups_listener() = default;
 };
 
+/// Of all groups of a partition, with Kafka's, which stay for their positions.
+[[nodiscard]] constexpr std::uint64_t all_groups_max(const delivery_limits& limits) {
+  return 50 * limits.groups_max;
+}
+
 class groups_state {
 public:
   groups_state(const delivery_limits& limits, const partition_snapshot& from);
@@ -115,6 +120,8 @@ public:
   /// Unsettled messages before `end`, summed over the groups; without a group, those kept for one.
   [[nodiscard]] std::uint64_t unread_below(message_offset end) const;
   [[nodiscard]] std::size_t group_count() const;
+  /// Those that count against `delivery.groups-max`: all but Kafka's.
+  [[nodiscard]] std::size_t counted_groups() const;
   [[nodiscard]] std::vector<std::string> group_names() const;
   /// Whether a group may be created while so many `others` are being created. An existing group
   /// may. @errors `limit_reached` (`delivery.groups-max`)

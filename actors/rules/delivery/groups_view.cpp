@@ -11,16 +11,30 @@ bool groups_state::has_group(std::string_view group) const {
 }
 
 result<void> groups_state::check_create(const group_record& r, std::size_t others) const {
-  if (content_->groups.size() + others < content_->bounds.groups_max ||
-      content_->groups.contains(r.group))
+  if (content_->groups.contains(r.group))
     return {};
-  return failure{ec::limit_reached,
-                 "This partition has " + std::to_string(content_->groups.size() + others) +
-                     " groups, the most that delivery.groups-max allows, so group " + r.group +
-                     " cannot be created: delete one first."};
+  if (const auto count = counted_groups() + others;
+      r.policy.kind != group_kind::offsets && count >= content_->bounds.groups_max)
+    return failure{ec::limit_reached,
+                   "This partition has " + std::to_string(count) +
+                       " groups, the most that delivery.groups-max allows, so group " + r.group +
+                       " cannot be created: delete one first."};
+  if (const auto count = group_count() + others; count >= all_groups_max(content_->bounds))
+    return failure{ec::limit_reached,
+                   "This partition has " + std::to_string(count) +
+                       " groups with Kafka's idle ones, 50 times delivery.groups-max, so group " +
+                       r.group + " cannot be created: delete some, or set kafka.group-expiry."};
+  return {};
 }
 
+std::size_t groups_state::counted_groups() const { return group_count() - content_->kafka_groups; }
+
 std::size_t groups_state::group_count() const { return content_->groups.size(); }
+
+std::vector<offset_range> groups_state::needed() const {
+  return content_->not_kept(content_->settled_in_common())
+      .outside({message_offset{}, content_->next});
+}
 
 const transaction_table& groups_state::transactions() const { return content_->transactions; }
 

@@ -12,8 +12,11 @@ namespace waybill {
 message_offset first_unread(const groups_state& state) {
   const auto& all = state.read();
   auto first = all.groups.empty() ? all.settled_by_all.floor() : all.next;
-  for (const auto& [name, each] : all.groups)
-    first = std::min(first, each.first_needed());
+  if (!all.lowest_needed)
+    for (const auto& [name, each] : all.groups)
+      all.lowest_needed =
+          std::min(all.lowest_needed.value_or(each.first_needed()), each.first_needed());
+  first = std::min(first, all.lowest_needed.value_or(first));
   if (!all.transactions.undecided().empty())
     first = std::min(first, all.transactions.undecided_offsets().first());
   if (!all.unclaimed.empty())
@@ -33,6 +36,23 @@ group_position position_of(const groups_state& state, std::string_view group) {
     return {};
   const auto& g = found->second;
   return g.policy().kind == group_kind::offsets ? g.position() : group_position{g.floor()};
+}
+
+group_position resume_position(const groups_state& state, std::string_view group) {
+  auto position = position_of(state, group);
+  if (!position.offset || is_negative(*position.offset))
+    return position;
+  const auto& all = state.read();
+  const auto& g = all.groups.find(group)->second;
+  const auto end = std::min(*position.offset, all.next);
+  auto next = *position.offset;
+  if (const auto open = g.settled().outside({g.floor(), end});
+      !open.empty() && open.back().end == end)
+    next = open.back().first;
+  next = all.transactions.rolled_back().first_outside(next);
+  if (std::exchange(position.offset, next) != next)
+    position.leader_epoch = -1;
+  return position;
 }
 
 /// Without a position, a group's members began no earlier than at its first message.

@@ -60,6 +60,23 @@ void write_config(writer& out, const described_config& config) {
   out.int8(0); // not sensitive
 }
 
+/// In the order of precedence.
+void write_synonyms(writer& out, const described_config& config) {
+  using enum described_config::origin;
+  const auto write = [&out](std::string_view name, const std::string& value, auto source) {
+    out.text(name);
+    out.text(value);
+    out.int8(static_cast<std::int8_t>(source));
+    out.end_struct();
+  };
+  const bool is_set = config.source != by_default, has_fallback = !config.fallback_name.empty();
+  out.count((is_set ? 1U : 0U) + (has_fallback ? 1U : 0U));
+  if (is_set)
+    write(config.name, config.value, config.source);
+  if (has_fallback)
+    write(config.fallback_name, config.fallback, by_default);
+}
+
 void write_broker_ids(writer& out, const std::vector<std::int32_t>& ids) {
   out.count(ids.size());
   for (const auto each : ids)
@@ -98,7 +115,7 @@ void write_topic_metadata(writer& out, const resource& topic) {
     out.int32(index++);
     out.int32(each.leader);
     if (out.version() >= 7)
-      out.int32(-1); // the leader's epoch
+      out.int32(each.leader_epoch);
     write_broker_ids(out, each.replicas);
     write_broker_ids(out, each.in_sync);
     if (out.version() >= 5)
@@ -116,6 +133,11 @@ uuid uuid_of(topic_id topic) { return {topic_uuid_prefix, static_cast<std::int64
 
 topic_id topic_id_of(uuid id) {
   return topic_id{id.high == topic_uuid_prefix ? static_cast<std::uint64_t>(id.low) : 0};
+}
+
+bool is_internal_in_kafka(std::string_view topic) {
+  return topic == "__consumer_offsets" || topic == "__transaction_state" ||
+         topic == "__cluster_metadata" || topic == "__share_group_state";
 }
 
 admin_message read_metadata(reader& in) {
@@ -269,7 +291,7 @@ admin_message read_describe_configs(reader& in) {
       described.changes.push_back({in.text()});
     in.end_struct();
   }
-  in.boolean(); // wants synonyms
+  message.wants_synonyms = in.boolean();
   if (in.version() >= 3)
     in.boolean(); // wants documentation
   in.end_struct();
@@ -289,10 +311,13 @@ void write_describe_configs(writer& out, const admin_message& message) {
     out.count(configs.size());
     for (const auto& each : configs) {
       write_config(out, each);
-      out.count(0); // synonyms
+      if (message.wants_synonyms)
+        write_synonyms(out, each);
+      else
+        out.count(0);
       if (out.version() >= 3) {
-        out.int8(0);                     // its type is not told
-        out.nullable_text(std::nullopt); // nor its documentation
+        out.int8(static_cast<std::int8_t>(each.type));
+        out.nullable_text(std::nullopt); // its documentation
       }
       out.end_struct();
     }

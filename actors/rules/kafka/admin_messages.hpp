@@ -33,6 +33,7 @@ struct cluster_metadata {
 struct partition_metadata {
   std::int32_t leader = -1;
   std::vector<std::int32_t> replicas{}, in_sync{}, offline{};
+  std::int32_t leader_epoch = -1;
 };
 
 /// Numbers are on the wire.
@@ -61,7 +62,11 @@ struct admin_message {
   bool wants_all = false, allows_creation = true;                        ///< Metadata
   bool wants_cluster_operations = false, wants_topic_operations = false; ///< likewise
   bool only_validates = false;
+  bool wants_synonyms = false; ///< DescribeConfigs
 };
+
+/// Whether Kafka's brokers keep their own state in a topic of this name.
+[[nodiscard]] bool is_internal_in_kafka(std::string_view topic);
 
 /// Leaves out repeated topics.
 [[nodiscard]] admin_message read_metadata(reader& in);

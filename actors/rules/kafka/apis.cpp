@@ -22,21 +22,27 @@ constexpr api_info api_table[]{
     {api::heartbeat, "Heartbeat", 0, 4, 4},
     {api::leave_group, "LeaveGroup", 0, 5, 4},
     {api::sync_group, "SyncGroup", 0, 5, 4, api_kind::long_poll},
-    {api::describe_groups, "DescribeGroups", 0, 5, 5},
-    {api::list_groups, "ListGroups", 0, 4, 3},
+    {api::describe_groups, "DescribeGroups", 0, 5, 5, api_kind::listing},
+    {api::list_groups, "ListGroups", 0, 4, 3, api_kind::listing},
     {api::sasl_handshake, "SaslHandshake", 0, 1, never_flexible, api_kind::opening},
     {api::api_versions, "ApiVersions", 0, 4, 3, api_kind::opening},
     {api::create_topics, "CreateTopics", 2, 7, 5},
     {api::delete_topics, "DeleteTopics", 1, 6, 4},
     {api::delete_records, "DeleteRecords", 0, 2, 2},
     {api::init_producer_id, "InitProducerId", 0, 4, 2},
-    {api::describe_configs, "DescribeConfigs", 1, 4, 4},
+    {api::offset_for_leader_epoch, "OffsetForLeaderEpoch", 0, 4, 4},
+    {api::describe_acls, "DescribeAcls", 0, 3, 2},
+    {api::create_acls, "CreateAcls", 0, 3, 2},
+    {api::delete_acls, "DeleteAcls", 0, 3, 2},
+    {api::describe_configs, "DescribeConfigs", 1, 4, 4, api_kind::listing},
     {api::alter_configs, "AlterConfigs", 0, 2, 2},
+    {api::describe_log_dirs, "DescribeLogDirs", 0, 4, 2, api_kind::listing},
     {api::sasl_authenticate, "SaslAuthenticate", 0, 2, 2, api_kind::opening},
     {api::delete_groups, "DeleteGroups", 0, 2, 2},
     {api::incremental_alter_configs, "IncrementalAlterConfigs", 0, 1, 1},
     {api::offset_delete, "OffsetDelete", 0, 0, never_flexible},
-    {api::describe_cluster, "DescribeCluster", 0, 1, 0}};
+    {api::describe_cluster, "DescribeCluster", 0, 1, 0},
+    {api::describe_producers, "DescribeProducers", 0, 0, 0, api_kind::listing}};
 
 bool has_listed_version(const request_header& header) {
   return header.info && header.format.version >= header.info->version_min &&

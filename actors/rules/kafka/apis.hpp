@@ -28,18 +28,25 @@ enum class api : std::int16_t {
   delete_topics = 20,
   delete_records = 21,
   init_producer_id = 22,
+  offset_for_leader_epoch = 23,
+  describe_acls = 29,
+  create_acls = 30,
+  delete_acls = 31,
   describe_configs = 32,
   alter_configs = 33,
+  describe_log_dirs = 35,
   sasl_authenticate = 36,
   delete_groups = 42,
   incremental_alter_configs = 44,
   offset_delete = 47,
-  describe_cluster = 60
+  describe_cluster = 60,
+  describe_producers = 61
 };
 
 /// How a connection schedules a request.
 enum class api_kind : std::uint8_t {
   ordinary,  ///< begins when all before it are answered
+  listing,   ///< likewise, and its response can be large, so it waits for memory
   opening,   ///< likewise, and needs no login
   long_poll, ///< likewise, and is cancelled when its client leaves
   pipelined  ///< overlaps with others of this kind

@@ -35,6 +35,10 @@ error error_of(ec code) {
 }
 
 error read_error_of(ec code) {
+  if (code == ec::fenced)
+    return error::fenced_leader_epoch;
+  if (code == ec::out_of_order)
+    return error::unknown_leader_epoch;
   return retry_can_help(code) ? error::not_leader_or_follower : error_of(code);
 }
 
@@ -43,6 +47,7 @@ error produce_error_of(ec code) {
   case ec::not_leader: // it may have stored the batch
     return error::request_timed_out;
   case ec::unknown_producer:
+  case ec::unreachable: // the node is cut off, and has not passed the batch on
     return error::not_leader_or_follower;
   case ec::overloaded:
   case ec::extension_failed:

@@ -314,17 +314,42 @@ void group_coordinator::tick(milliseconds now) {
   complete_join(now);
 }
 
-bool group_coordinator::add_topic(const std::string& name) {
+void group_coordinator::reassign(milliseconds now) {
+  if (state_.phase == group_phase::stable)
+    rebalance(now);
+}
+
+bool group_coordinator::note_forced(const std::string& topic, std::uint64_t forced,
+                                    milliseconds now) {
+  if (!state_.topics.contains(topic) || std::exchange(state_.forced[topic], forced) == forced)
+    return false;
+  ++revision_;
+  if (state_.members.empty())
+    return false;
+  while (!state_.members.empty())
+    remove(std::string{state_.members.begin()->first}, error::unknown_member_id, now);
+  rebalance(now);
+  complete_join(now);
+  return true;
+}
+
+bool group_coordinator::add_topic(const std::string& name, std::uint64_t forced) {
   if (state_.topics.contains(name))
     return true;
-  if (state_.bytes() + name.size() > group_bytes_max)
+  auto bytes = name.size();
+  for (const auto& each : state_.topics)
+    bytes += 2 + each.size();
+  if (bytes > group_topic_bytes_max)
     return false;
   state_.topics.insert(name);
+  if (forced > 0)
+    state_.forced[name] = forced;
   ++revision_;
   return true;
 }
 
 void group_coordinator::remove_topic(const std::string& name) {
+  state_.forced.erase(name);
   revision_ += state_.topics.erase(name);
 }
 

@@ -65,8 +65,15 @@ public:
   /// Answers all waiting requests with `code`.
   void refuse_waiting(error code, milliseconds now);
 
-  /// @returns false: the record has no room for it
-  bool add_topic(const std::string& name);
+  /// Has the members join again, unless they are doing so.
+  void reassign(milliseconds now);
+  /// If the topic's value has changed, its log may have lost records that members have read. They
+  /// are all removed, so that they commit nothing more, and fetch their positions again.
+  /// @returns whether any were
+  bool note_forced(const std::string& topic, std::uint64_t forced, milliseconds now);
+
+  /// @param forced as for `note_forced` @returns false: the record has no room for it
+  bool add_topic(const std::string& name, std::uint64_t forced = 0);
   void remove_topic(const std::string& name);
   /// Of all members.
   [[nodiscard]] topic_names topics_in_use() const;

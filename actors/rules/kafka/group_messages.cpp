@@ -57,7 +57,7 @@ void read_positions(reader& in, api key, requested_group& group) {
         continue;
       each.offset = in.int64();
       if (in.version() >= 6)
-        in.int32(); // leader epoch
+        each.leader_epoch = in.int32();
       each.metadata = in.text();
       in.end_struct();
     }
@@ -122,7 +122,7 @@ void write_positions(writer& out, api key, const requested_group& group) {
       if (key == api::offset_fetch) {
         out.int64(each.offset);
         if (out.version() >= 5)
-          out.int32(-1); // leader epoch
+          out.int32(each.leader_epoch);
         out.text(each.metadata);
       }
       out.code(each.code);

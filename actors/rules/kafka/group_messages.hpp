@@ -12,6 +12,7 @@ struct partition_position {
   std::int64_t offset = -1;
   std::string metadata{};
   error code = error::none;
+  std::int32_t leader_epoch = -1;
 };
 struct topic_positions {
   std::string name{};

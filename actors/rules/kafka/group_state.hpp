@@ -12,8 +12,10 @@ namespace waybill::kafka {
 inline constexpr std::string_view group_prefix = "kafka/groups/";
 inline constexpr std::string_view consumer_protocol = "consumer";
 inline constexpr std::size_t group_id_bytes_max = 1'024;
-/// Of a record. ZooKeeper takes less than 1 MiB.
-inline constexpr std::size_t group_bytes_max = 512u << 10;
+/// Of a group in memory, with every member's subscriptions and assignment.
+inline constexpr std::size_t group_bytes_max = 96u << 20;
+/// Of its topics' names. ZooKeeper takes less than 1 MiB.
+inline constexpr std::size_t group_topic_bytes_max = 512u << 10;
 
 using std::chrono::milliseconds;
 using topic_names = std::set<std::string>;
@@ -51,6 +53,10 @@ struct group_state {
   std::int32_t generation = 0;
   std::string protocol{}, leader{};
   std::map<std::string, group_member> members{}; ///< by id
+  /// By topic, as `count_members` found them for the record.
+  std::map<std::string, std::uint32_t> member_counts{};
+  /// By topic: what `broker_list::forced` was when the members got their positions, unless 0.
+  std::map<std::string, std::uint64_t> forced{};
 
   /// No less than its record takes.
   [[nodiscard]] std::size_t bytes() const;
@@ -66,9 +72,21 @@ enum class consumer_bytes : std::uint8_t { subscription, assignment };
 [[nodiscard]] topic_names topics_named_in(std::string_view bytes,
                                           consumer_bytes kind = consumer_bytes::subscription);
 
+using partition_names = std::set<std::pair<std::string, std::int32_t>>;
+/// Removes these partitions from a consumer's assignment. @returns those that it had
+partition_names remove_assigned(std::string& assignment, const partition_names& partitions);
+/// The consumers that read each of the group's topics.
+[[nodiscard]] std::map<std::string, std::uint32_t> count_members(const group_state& state);
+
+/// ZooKeeper holds its last 500 writes in memory, so many members are compressed, and left out if
+/// they are still too large. The next coordinator then has them join again.
 [[nodiscard]] std::string encode_group(const group_state& state);
+/// As long as it fits, in the form in which release 0.2.0 can read the members.
+[[nodiscard]] std::string encode_plain_group(const group_state& state);
 /// None: it is not such a record.
 [[nodiscard]] std::optional<group_state> decode_group(std::string_view record);
+/// Likewise, but without members that are compressed.
+[[nodiscard]] std::optional<group_state> decode_group_head(std::string_view record);
 /// The record without members and owner, which mean nothing after a restore.
 [[nodiscard]] std::string group_for_backup(std::string_view record);
 

@@ -1,5 +1,4 @@
-// The fields of the requests that name partitions, by version. Leader epochs are ignored, and are
-// sent as -1.
+// The fields of the requests that name partitions, by version.
 #include "actors/rules/kafka/log_messages.hpp"
 
 #include <algorithm>
@@ -53,7 +52,7 @@ void write_log_topics(writer& out, const log_topics& topics,
 
 void read_fetch_partition(reader& in, log_partition& partition) {
   if (in.version() >= 9)
-    in.int32(); // the leader's epoch
+    partition.current_epoch = in.int32();
   partition.position = in.int64();
   if (in.version() >= 12)
     in.int32(); // the last fetched epoch
@@ -123,7 +122,7 @@ void write_produce(writer& out, const log_topics& topics) {
     to.code(partition.outcome.code);
     to.int64(partition.offset);
     if (to.version() >= 2)
-      to.int64(-1); // records keep their own timestamps
+      to.int64(partition.timestamp); // with LogAppendTime
     if (to.version() >= 5)
       to.int64(partition.log_start);
     if (to.version() >= 8) {
@@ -202,7 +201,7 @@ log_topics read_list_offsets(reader& in) {
     in.int8(); // the isolation level
   auto topics = read_log_topics(in, topic_naming::by_name, [](reader& from, log_partition& to) {
     if (from.version() >= 4)
-      from.int32(); // the leader's epoch
+      to.current_epoch = from.int32();
     to.position = from.int64();
   });
   in.end_struct();
@@ -217,8 +216,40 @@ void write_list_offsets(writer& out, const log_topics& topics) {
     to.int64(partition.timestamp);
     to.int64(partition.offset);
     if (to.version() >= 4)
-      to.int32(-1); // the leader's epoch
+      to.int32(partition.leader_epoch);
   });
+  out.end_struct();
+}
+
+log_topics read_epoch_ends(reader& in) {
+  if (in.version() >= 3)
+    in.int32(); // a follower's id
+  auto topics = read_log_topics(in, topic_naming::by_name, [](reader& from, log_partition& to) {
+    if (from.version() >= 2)
+      to.current_epoch = from.int32();
+    to.position = from.int32();
+  });
+  in.end_struct();
+  return topics;
+}
+
+void write_epoch_ends(writer& out, const log_topics& topics) {
+  if (out.version() >= 2)
+    out.int32(0); // throttle time
+  out.count(topics.size());
+  for (const auto& topic : topics) {
+    out.text(topic.name);
+    out.count(topic.partitions.size());
+    for (const auto& each : topic.partitions) {
+      out.code(each.outcome.code);
+      out.int32(each.index);
+      if (out.version() >= 1)
+        out.int32(each.leader_epoch);
+      out.int64(each.offset);
+      out.end_struct();
+    }
+    out.end_struct();
+  }
   out.end_struct();
 }
 

@@ -1,6 +1,6 @@
-// Produce, Fetch, ListOffsets, DeleteRecords and InitProducerId. A handler fills its results into
-// the request, so a response names every topic and partition in the request's order. After a read,
-// the caller checks `reader::good`.
+// Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords and InitProducerId. A handler
+// fills its results into the request, so a response names every topic and partition in the
+// request's order. After a read, the caller checks `reader::good`.
 #pragma once
 
 #include "actors/rules/kafka/wire.hpp"
@@ -13,13 +13,15 @@ namespace waybill::kafka {
 struct log_partition {
   std::int32_t index = 0;
   std::int32_t bytes_max = 0; ///< Fetch
-  std::int64_t position = 0;  ///< an offset; in ListOffsets a timestamp
+  std::int64_t position = 0;  ///< an offset; or the timestamp or epoch to look up
   std::string_view records{}; ///< Produce
 
   status outcome{};
   std::int64_t offset = -1; ///< in Fetch the high watermark
   std::int64_t timestamp = -1, log_start = -1;
   std::vector<shared_bytes> batches{};
+  std::int32_t current_epoch = -1; ///< the leader's, as the client knows it
+  std::int32_t leader_epoch = -1;  ///< of `offset`
 };
 
 struct log_topic {
@@ -55,6 +57,9 @@ struct fetch_message {
 
 [[nodiscard]] log_topics read_list_offsets(reader& in);
 void write_list_offsets(writer& out, const log_topics& topics);
+
+[[nodiscard]] log_topics read_epoch_ends(reader& in);
+void write_epoch_ends(writer& out, const log_topics& topics);
 
 [[nodiscard]] log_topics read_delete_records(reader& in);
 void write_delete_records(writer& out, const log_topics& topics);

@@ -56,8 +56,8 @@ const char* expected_of(std::string_view name, std::string_view value) {
     return "a whole number, or -1 for no limit";
   if (name == "min.insync.replicas" && (number < 1 || number > INT16_MAX))
     return "a number of replicas, at least 1";
-  if (name == "message.timestamp.type" && value != "CreateTime")
-    return "CreateTime: Waybill does not replace the timestamps of records";
+  if (name == "message.timestamp.type" && value != "CreateTime" && value != "LogAppendTime")
+    return "CreateTime or LogAppendTime";
   if (name == "compression.type" &&
       std::ranges::count(list_items("producer uncompressed gzip snappy lz4 zstd"), value) == 0)
     return "producer, uncompressed, gzip, snappy, lz4 or zstd";
@@ -90,6 +90,20 @@ status apply_change(config_map& configs, const config_change& change) {
   if (configs.size() > topic_configs_max)
     return {error::invalid_config, "a topic has at most 64 settings"};
   return {};
+}
+
+/// All known settings of a topic that has set none.
+config_map settings_in_effect(const retention_settings& retention, std::uint32_t min_in_sync,
+                              const limits& bounds) {
+  const bool has_maximum = retention.age.count() > 0 && retention.age < keep_for_ever;
+  const auto age = has_maximum ? retention.age : retention.keep;
+  config_map all{{"max.message.bytes", std::to_string(bounds.net.message_bytes_max)},
+                 {"min.insync.replicas", std::to_string(min_in_sync)},
+                 {"retention.bytes", retention.bytes > 0 ? std::to_string(retention.bytes) : "-1"},
+                 {"retention.ms", age < keep_for_ever ? std::to_string(age.count()) : "-1"}};
+  for (const auto& each : known_topic_configs())
+    all.try_emplace(std::string{each.name}, each.usual);
+  return all;
 }
 
 } // namespace
@@ -137,6 +151,15 @@ std::uint32_t min_in_sync_of(const config_map& configs) {
       config_number(config_value(configs, "min.insync.replicas")).value_or(0));
 }
 
+bool has_append_time(const config_map& configs) {
+  return config_value(configs, "message.timestamp.type") == "LogAppendTime";
+}
+
+std::optional<std::uint64_t> max_message_bytes_of(const config_map& configs) {
+  const auto bytes = config_number(config_value(configs, "max.message.bytes"));
+  return bytes >= 0 ? std::optional{static_cast<std::uint64_t>(*bytes)} : std::nullopt;
+}
+
 std::vector<described_config> describe_topic_configs(const config_map& configs,
                                                      retention_settings retention,
                                                      std::uint32_t min_in_sync,
@@ -147,20 +170,23 @@ std::vector<described_config> describe_topic_configs(const config_map& configs,
     all.erase("retention.ms");
   if (asked.bytes != retention.bytes)
     all.erase("retention.bytes");
-  const bool has_maximum = retention.age.count() > 0 && retention.age < keep_for_ever;
-  const auto age = has_maximum ? retention.age : retention.keep;
-  all["min.insync.replicas"] = std::to_string(min_in_sync);
-  all.insert({{"cleanup.policy", "delete"},
-              {"compression.type", "producer"},
-              {"max.message.bytes", std::to_string(bounds.net.message_bytes_max)},
-              {"message.timestamp.type", "CreateTime"},
-              {"retention.bytes", retention.bytes > 0 ? std::to_string(retention.bytes) : "-1"},
-              {"retention.ms", age < keep_for_ever ? std::to_string(age.count()) : "-1"}});
+  all.erase("min.insync.replicas");
+  all.merge(settings_in_effect(retention, min_in_sync, bounds));
+  const auto defaults = settings_in_effect(retention_of({}, bounds.kafka), min_in_sync, bounds);
+  const auto known = known_topic_configs();
   std::vector<described_config> described;
   described.reserve(all.size());
   using enum described_config::origin;
-  for (const auto& [name, value] : all)
-    described.push_back({name, value, configs.contains(name) ? topic : by_default});
+  for (const auto& [name, value] : all) {
+    const bool is_set = configs.contains(name);
+    auto& made = described.emplace_back(described_config{name, value, is_set ? topic : by_default});
+    if (const auto found = std::ranges::find(known, name, &known_config::name);
+        found != known.end()) {
+      made.type = found->type;
+      made.fallback_name = found->broker_name;
+      made.fallback = is_set ? defaults.at(name) : value;
+    }
+  }
   return described;
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/rules/kafka/errors.hpp"
+#include "actors/rules/kafka/known_configs.hpp"
 #include "config/limits.hpp"
 #include "storage/model/records.hpp"
 
@@ -35,12 +36,20 @@ struct config_change {
 [[nodiscard]] bool is_kept_whole(const config_map& configs);
 /// 0: not set.
 [[nodiscard]] std::uint32_t min_in_sync_of(const config_map& configs);
+/// Whether the node sets the timestamps of records.
+[[nodiscard]] bool has_append_time(const config_map& configs);
+/// Of a batch as it is sent; none: the topic has no valid one.
+[[nodiscard]] std::optional<std::uint64_t> max_message_bytes_of(const config_map& configs);
 
 struct described_config {
   /// Numbers are on the wire.
   enum class origin : std::int8_t { topic = 1, node = 4, by_default = 5 };
   std::string name, value;
   origin source = origin::by_default;
+  config_type type = config_type::unknown;
+  /// The broker's setting that applies without this one, and its value; empty: there is none.
+  std::string_view fallback_name{};
+  std::string fallback{};
 };
 /// What is in effect goes before what was set: other protocols change a topic's retention too.
 [[nodiscard]] std::vector<described_config> describe_topic_configs(const config_map& configs,

@@ -332,7 +332,8 @@ void claimant::claim_by_force() {
                                         " without force when the current leader is gone"});
   copy_.take_back(here->copy);
   auto next = record_;
-  next.forced = next.current = epoch_after(next.current, copy_.time_.wall());
+  // Kafka's clients count epochs in seconds, and must see this one as new.
+  next.forced = next.current = epoch_after(epoch{next.current.value + 1'000}, copy_.time_.wall());
   next.leader = self();
   next.in_sync = {next.leader};
   next.committed = here->checkpointed ? here->checkpointed->at : log_position{};

@@ -18,6 +18,8 @@ namespace {
 
 /// Each so many request keys make checkpoints rarer by one interval: a key weighs 80 bytes in each.
 constexpr std::size_t keys_of_an_interval = 10'000;
+/// Likewise groups, of which dormant ones can be many.
+constexpr std::size_t groups_of_an_interval = 2'500;
 
 /// What our own log holds was checked before it was written, and by its hash when it came or was
 /// read.
@@ -222,8 +224,15 @@ void replicated_state::apply_opening(const entry& e) {
   const auto record = must(decode_producer_record(e.body.view()));
   if (const auto key = request_key_in(record.producer))
     requests_.apply({*key, record.instance, e.stamped});
+  else if (record.producer == kafka_producer)
+    sequences_.keep_newest(record.instance);
   else
     senders_.apply(record, e.stamped);
+}
+
+std::uint64_t replicated_state::producer_bytes() const {
+  constexpr std::uint64_t per_producer = 1'200, per_key = 250;
+  return (sequences_.count() + senders_.count()) * per_producer + requests_.count() * per_key;
 }
 
 milliseconds replicated_state::longest_wait() {
@@ -315,8 +324,8 @@ std::optional<milliseconds> replicated_state::next_checkpoint() const {
     return std::nullopt;
   if (bytes_since_checkpoint_ >= bounds_.checkpoint_bytes)
     return checkpointed_at_;
-  const auto intervals =
-      static_cast<milliseconds::rep>(1 + requests_.count() / keys_of_an_interval);
+  const auto intervals = static_cast<milliseconds::rep>(
+      1 + requests_.count() / keys_of_an_interval + groups_.group_count() / groups_of_an_interval);
   return checkpointed_at_ + bounds_.checkpoint_interval * intervals;
 }
 

@@ -88,6 +88,9 @@ public:
   [[nodiscard]] sequence_table& sequences() noexcept { return sequences_; }
   [[nodiscard]] retention& keeper() noexcept { return keeper_; }
 
+  /// An estimate of the memory for producers and idempotency keys, also in a checkpoint.
+  [[nodiscard]] std::uint64_t producer_bytes() const;
+
   /// So old a message will be when the time comes that it waits for, the most of those that wait.
   /// The first question looks at all of them.
   [[nodiscard]] milliseconds longest_wait();

@@ -34,7 +34,7 @@ discard_terms desk_context::discarding(discard_cause cause, const discard_option
   return terms;
 }
 
-std::optional<failure> desk_context::no_room() const {
+std::optional<failure> desk_context::no_disk_space() const {
   if (node_.is_disk_full())
     return failure{ec::disk_full, "the node's disk is nearly full (storage.disk-free-min): free "
                                   "some space, and the same batch will be accepted"};
@@ -44,6 +44,12 @@ std::optional<failure> desk_context::no_room() const {
         "the disk of node " + replica->node + " is nearly full (storage.disk-free-min), and " +
             leader_.subject() +
             " needs its replica there: free some space, and the same batch will be accepted"};
+  return std::nullopt;
+}
+
+std::optional<failure> desk_context::no_room() const {
+  if (auto why = no_disk_space())
+    return why;
   if (leader_.log().uncommitted() >= bounds_.partitions.waiting_max)
     return too_many_waiting();
   if (node_.pending_bytes() >= bounds_.storage.pending_bytes_max)

@@ -56,6 +56,7 @@ public:
   }
 
   // Each answers why a call is refused; none: it is not.
+  [[nodiscard]] std::optional<failure> no_disk_space() const;
   /// The disk is full, or too much waits for it.
   [[nodiscard]] std::optional<failure> no_room() const;
   [[nodiscard]] failure too_many_waiting() const;

@@ -4,6 +4,7 @@
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
+#include "actors/rules/kafka/leader_epochs.hpp"
 
 #include <algorithm>
 
@@ -152,10 +153,31 @@ void fetch_handler::wake_all() {
 
 // ---- Offsets ------------------------------------------------------------------------------------
 
+found_offset fetch_handler::usage() const {
+  constexpr std::uint64_t sequence_modulus = 1U << 31U;
+  auto& state = context_.lead().state();
+  found_offset found{.offset = state.next_offset(),
+                     .bytes = state.keeper().bytes_from(log_start_of(state.groups()))};
+  for (const auto& [id, each] : state.sequences().all()) {
+    const auto& last = each.batches.back();
+    const auto sequence = (last.number.value + last.message_count - 1) % sequence_modulus;
+    found.producers.push_back(
+        {id, each.opened, static_cast<std::uint32_t>(sequence), each.last_used});
+  }
+  return found;
+}
+
 void fetch_handler::find(const offset_query& query, const time_searcher& search,
                          const answer_to<found_offset>& answer) {
   if (const auto why = context_.lead().refusal())
     return answer(*why);
+  if (query.what == offset_query::kind::usage)
+    return answer(usage());
+  if (query.what == offset_query::kind::epoch_end) {
+    const auto& state = context_.lead().state();
+    const auto end = kafka::end_of_epoch(state.epochs(), state.next_offset(), query.leader_epoch);
+    return answer(found_offset{.offset = end.offset, .leader_epoch = end.leader_epoch});
+  }
   const auto first = log_start_of(context_.groups());
   const auto end = query.ignores_times ? decided_end() : high_watermark();
   if (query.what == offset_query::kind::latest)

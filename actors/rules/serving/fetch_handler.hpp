@@ -46,6 +46,7 @@ private:
   [[nodiscard]] message_offset high_watermark_from(message_offset from);
   [[nodiscard]] fetch_result bounds_for(const fetch_request& request);
   [[nodiscard]] result<fetch_result> with_entries(fetch_result found, const entries& read) const;
+  [[nodiscard]] found_offset usage() const;
   void hide_delayed(fetch_result& found) const;
   void wake_all();
 

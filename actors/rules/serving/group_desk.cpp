@@ -197,8 +197,9 @@ result<group_record> group_desk::record_for(const std::string& group, const poli
     return record;
   if (const auto why = context_.closed()) // the group would get what the topic keeps
     return *why;
-  const auto creating = std::ranges::count_if(
-      changes_, [](const auto& each) { return each.second.action == group_action::create; });
+  const auto creating = std::ranges::count_if(changes_, [&policy](const auto& each) {
+    return each.second.action == group_action::create && each.second.kind == policy.kind;
+  });
   if (const auto room = context_.groups().check_create(record, static_cast<std::size_t>(creating));
       !room)
     return room.error();

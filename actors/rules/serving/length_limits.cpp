@@ -78,7 +78,7 @@ bool length_limits::is_in_use() {
 void length_limits::find_groups() {
   auto before = std::exchange(groups_, {});
   needs_sizes_ = false;
-  for (const auto& name : context_.groups().group_names()) {
+  for (const auto& name : context_.leases().active_groups()) {
     const auto policy = *context_.groups().policy_of(name);
     auto known = before.extract(name);
     if (!policy.max_length && !policy.max_bytes) {
@@ -92,6 +92,9 @@ void length_limits::find_groups() {
     each.policy = policy;
     needs_sizes_ = needs_sizes_ || policy.max_bytes.has_value();
   }
+  for (const auto& [name, each] : before) // removed, or handed to Kafka's clients
+    if (context_.groups().has_group(name))
+      context_.tell(&partition_observer::length_changed, name, length_state::below);
   if (!needs_sizes_)
     sizes_ = {};
 }

@@ -1,6 +1,7 @@
 // From a request about a position to its entry and its answer.
 #include "actors/rules/serving/offset_handler.hpp"
 
+#include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 
 namespace waybill {
@@ -16,7 +17,7 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
                                                  std::to_string(commit_metadata_bytes_max) +
                                                  " bytes"});
   const answer_to<void> report = [this, group = request.group, answer](const result<void>& done) {
-    answer(done ? result<offset_result>{position_of(context_.groups(), group)} : done.error());
+    answer(done ? result<offset_result>{resume_position(context_.groups(), group)} : done.error());
   };
   // A replaced leader may not know the first commit, and its answer would reset the position.
   if (request.what == kind::read)
@@ -57,8 +58,9 @@ void offset_handler::commit(const offset_request& request, const answer_to<void>
   if (const auto allowed = check_commit(request.group, request.fence); !allowed)
     return answer(allowed);
   group_record record{group_action::commit, request.group, {}, request.offset};
-  record.purged =
-      acknowledged_by_commit(context_.groups(), request.group, request.offset, lead.stamp());
+  if (!is_negative(request.offset))
+    record.purged =
+        acknowledged_by_commit(context_.groups(), request.group, request.offset, lead.stamp());
   auto& pending = commits_appended_[request.group];
   if (auto doubt = fetches_.check_commit(request.group, record.purged,
                                          pending.empty() ? request.offset : *pending.begin());
@@ -68,6 +70,7 @@ void offset_handler::commit(const offset_request& request, const answer_to<void>
   }
   record.metadata = request.metadata;
   record.fence = request.fence;
+  record.leader_epoch = context_.has_version_0_3() ? request.leader_epoch : -1;
   const auto own = pending.insert(request.offset);
   context_.append(entry_kind::group, record,
                   [this, group = request.group, fence = request.fence, own,
@@ -109,7 +112,7 @@ void offset_handler::remove(const offset_request& request, const answer_to<void>
 void offset_handler::detach(const std::string& group, const answer_to<void>& answer) {
   const auto& bounds = context_.bounds();
   if (bounds.kafka.group_grace == milliseconds{0} || !context_.has_version_0_3() ||
-      context_.groups().group_count() > bounds.delivery.groups_max / 2)
+      context_.groups().group_count() > all_groups_max(bounds.delivery) / 2)
     return groups_.discard(
         group, {.cause = discard_cause::group_expired, .setting = "kafka.group-grace"}, answer);
   groups_.begin_grace(group, bounds.kafka.group_grace, answer);

@@ -2,6 +2,7 @@
 #include "actors/rules/serving/publish_desk.hpp"
 
 #include "actors/rules/delivery/expiry_runs.hpp"
+#include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
@@ -74,7 +75,7 @@ batch_verdict publish_desk::judge(const publish_request& request) const {
   if (const auto key = request_key_in(request.producer))
     return lead.state().requests().judge({*key, request.number.value}, lead.stamp());
   if (const auto id = kafka_producer_in(request.producer))
-    return lead.state().sequences().judge(sequence_of(*id, request));
+    return lead.state().sequences().admit(sequence_of(*id, request), lead.leading());
   if (request.producer == request_producer || request.producer == kafka_producer)
     return take_it{};
   return lead.state().senders().judge(claim_of(request));
@@ -92,6 +93,12 @@ void publish_desk::note_appended(const publish_request& request, log_index entry
 
 void publish_desk::publish(const publish_request& request, receipt_to answer) {
   auto& lead = context_.lead();
+  if (is_kafka_producer(request.producer))
+    answer = [this, then = std::move(answer)](publish_outcome outcome) {
+      if (outcome.why.code == ec::none)
+        outcome.log_start = log_start_of(context_.groups());
+      then(std::move(outcome));
+    };
   publisher from{request.question, std::move(answer)};
   const auto refuse = [&](const failure& why) {
     from.answer({from.question, why, {}, {}, false, false, 0, from.excess});
@@ -135,6 +142,19 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   });
 }
 
+void publish_desk::forget_old_producers() {
+  constexpr std::size_t kept_min = 1'000;
+  if (is_forgetting_ || context_.lead().refusal() || !context_.has_version_0_3())
+    return;
+  const auto count = context_.lead().state().sequences().count();
+  if (count <= kept_min + kept_min / 4)
+    return;
+  is_forgetting_ = true;
+  context_.append(entry_kind::producer,
+                  producer_record{std::string{kafka_producer}, {}, std::max(count / 2, kept_min)},
+                  [this](const result<applied_entry>&) { is_forgetting_ = false; });
+}
+
 /// Only a new batch is asked this: a repeat keeps its first answer.
 result<std::uint32_t> publish_desk::check(const publish_request& request) const {
   if (request.refused.code != ec::none)
@@ -146,7 +166,9 @@ result<std::uint32_t> publish_desk::check(const publish_request& request) const 
   auto timed = check_times(request);
   if (!timed)
     return timed;
-  if (auto why = context_.no_room())
+  // The session of a Kafka client has waited for room.
+  if (auto why =
+          is_kafka_producer(request.producer) ? context_.no_disk_space() : context_.no_room())
     return *why;
   if (auto why = no_room_for_timed(*timed))
     return *why;

@@ -34,6 +34,8 @@ public:
   /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it,
   /// unless it is a Kafka client's.
   void publish(const publish_request& request, receipt_to answer);
+  /// Has all replicas forget the older half of Kafka's producers, if there are many.
+  void forget_old_producers();
 
 private:
   struct publisher {
@@ -69,6 +71,7 @@ private:
   log_index confirmed_locally_;    ///< producers of a `local` topic have their receipts up to here
   std::size_t timed_appended_ = 0; ///< messages with a time that are not committed yet
   std::size_t prepared_appended_ = 0; ///< likewise, prepared messages
+  bool is_forgetting_ = false;
 };
 
 } // namespace waybill

@@ -43,6 +43,7 @@ struct publish_outcome {
   /// The positions of the messages beyond a length limit, ascending. With `queue_full` the others
   /// would fit; in a committed batch these become dead letters.
   std::vector<std::uint32_t> excess{};
+  message_offset log_start{}; ///< only for Kafka's clients
 };
 
 struct opened_here {
@@ -272,20 +273,39 @@ struct offset_request {
   message_offset offset{}; ///< of a commit, like the next two
   std::string metadata{};
   std::uint64_t fence = 0;
-  discard_options discard{}; ///< for what a commit skips, or a removal discards
+  discard_options discard{};      ///< for what a commit skips, or a removal discards
+  std::int32_t leader_epoch = -1; ///< of a commit
 };
 /// The position after the request. A group that does not exist has none.
 using offset_result = group_position;
 
 struct offset_query {
-  enum class kind : std::uint8_t { earliest, latest, time, highest_time };
+  enum class kind : std::uint8_t {
+    earliest,
+    latest,
+    time,
+    highest_time,
+    epoch_end, ///< where `leader_epoch` ended
+    usage      ///< the log's size and its producers
+  };
   kind what = kind::earliest;
-  std::int64_t timestamp = 0; ///< for `time`, in milliseconds
-  bool ignores_times = false; ///< the topic's setting; the session fills it in
+  std::int64_t timestamp = 0;     ///< for `time`, in milliseconds
+  bool ignores_times = false;     ///< the topic's setting; the session fills it in
+  std::int32_t leader_epoch = -1; ///< for `epoch_end`, as Kafka's clients count
+};
+/// An idempotent producer of Kafka's protocol.
+struct producer_view {
+  std::uint64_t id = 0;
+  producer_epoch epoch{};
+  std::uint32_t last_sequence = 0;
+  wall_time last_used{};
 };
 struct found_offset {
   std::optional<message_offset> offset{}; ///< none: no record has such a time
   std::int64_t timestamp = -1;
+  std::int32_t leader_epoch = -1;
+  std::uint64_t bytes = 0; ///< for `usage`, like the next
+  std::vector<producer_view> producers{};
 };
 
 /// What a storage reader needs to answer a query by time.

@@ -23,7 +23,7 @@ process_plan plan_of_zookeeper(const plan& p, const programs& with) {
   made.port = p.base_port;
   made.clean_status = 143; // Java's convention: 128 plus the signal's number
   made.words = {with.java,
-                "-Xmx64m",
+                "-Xmx256m",
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-Dlog4j.configuration=file:log4j.properties",

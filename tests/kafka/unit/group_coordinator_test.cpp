@@ -160,6 +160,40 @@ TEST_CASE_METHOD(test_group, "A refused join does not disturb the group") {
   CHECK(phase() == group_phase::stable);
 }
 
+TEST_CASE_METHOD(test_group, "Large members are packed, or left out of the record") {
+  std::string subscription(300'000, 'x');
+  const bool fits = GENERATE(true, false);
+  std::seed_seq seed{1};
+  std::mt19937 random{seed};
+  if (!fits)
+    std::ranges::generate(subscription, [&random] { return static_cast<char>(random()); });
+  a.protocols = b.protocols = {{"range", subscription}};
+  rules.add_topic("orders", 17);
+  form();
+  auto state = rules.state();
+  state.member_counts["orders"] = 2;
+  const auto record = encode_group(state);
+  CHECK(record.size() < 1'000);
+  CHECK(decode_group_head(record).value().member_counts == state.member_counts);
+  fail_over(record);
+  CHECK(heartbeat(b) == (fits ? error::none : error::unknown_member_id));
+  CHECK(rules.state().forced == state.forced);
+}
+
+TEST_CASE_METHOD(test_group, "A forced leader removes the members once, also after a failover") {
+  rules.add_topic("orders", 17);
+  form();
+  CHECK_FALSE(rules.note_forced("orders", 17, now));
+  CHECK_FALSE(rules.note_forced("other", 18, now));
+  fail_over(encode_group(rules.state()));
+  CHECK(rules.note_forced("orders", 18, now));
+  CHECK(rules.admit_commit(a.who, now) == error::unknown_member_id);
+  a = b = {};
+  form();
+  CHECK_FALSE(rules.note_forced("orders", 18, now));
+  CHECK(heartbeat(a) == error::none);
+}
+
 /// One step of a correct client.
 void behave(test_group& group, test_member& member) {
   if (member.unanswered > 0)

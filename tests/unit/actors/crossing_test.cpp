@@ -255,11 +255,12 @@ constexpr bool can_cross = std::is_void_v<T> || (caf::has_type_id<T>::value &&
                                                  !caf::allowed_unsafe_message_type<T>::value);
 
 /// Whether all that such a message and its answer hold can cross; true of one that begins with an
-/// atom of `Local`: it is sent within a node alone.
+/// atom of `Local`: it is sent within a node alone. So is a batch with a ticket for the node's
+/// memory.
 template <class... Local, class Atom, class... In, class... Out>
 constexpr bool
 crosses(caf::typed_mpi<caf::detail::type_list<Atom, In...>, caf::output_tuple<Out...>>*) {
-  return (std::is_same_v<Atom, Local> || ...) ||
+  return (std::is_same_v<Atom, Local> || ...) || (std::is_same_v<In, ticket_ptr> || ...) ||
          ((can_cross<In> && ...) && (can_cross<Out> && ...));
 }
 template <class... Local, class... Messages>

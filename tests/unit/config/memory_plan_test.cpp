@@ -68,8 +68,9 @@ TEST_CASE("caches and pools together fit under the memory bound") {
   const auto& caches = fitted.storage;
   auto sum = caches.tail_bytes_max + caches.tables_bytes_max + caches.block_cache_bytes +
              2 * caches.write_buffer_bytes + fitted.http.series_bytes;
-  for (const auto& each : {pools.publishes, pools.calls, pools.sockets, pools.batches,
-                           pools.uncommitted, pools.read_ahead, pools.deliveries})
+  for (const auto& each :
+       {pools.publishes, pools.calls, pools.sockets, pools.batches, pools.uncommitted,
+        pools.read_ahead, pools.deliveries, pools.unpacking, pools.producers})
     sum += each->limit;
   CHECK(sum <= fitted.memory.bytes_max);
 }

@@ -1,0 +1,90 @@
+// Reserves a batch's memory, converts it, and corrects the reservation.
+#include "actors/session/kafka_intake.hpp"
+
+#include "actors/session/producer_checks.hpp"
+#include "storage/kafka/record_batch.hpp"
+#include "storage/model/request_names.hpp"
+
+namespace waybill {
+
+namespace {
+
+/// Below the clients' usual request timeout, so that they learn the reason.
+constexpr milliseconds room_wait_max{20'000};
+constexpr milliseconds room_retry_min{1}, room_retry_max{20};
+
+} // namespace
+
+void kafka_intake::add(batch next) {
+  auto& at = partitions_[next.partition];
+  if (!at.load)
+    at.load = node_.loads->of({topic_, next.partition}, *node_.figures->memory);
+  auto& queue = waiting_[next.partition];
+  queue.push_back(std::move(next));
+}
+
+auto kafka_intake::take(milliseconds now) -> std::optional<admitted> {
+  for (auto at = waiting_.begin(); at != waiting_.end(); ++at)
+    if (auto next = try_admit(at->second.front(), now)) {
+      at->second.pop_front();
+      if (at->second.empty())
+        waiting_.erase(at);
+      return next;
+    }
+  return std::nullopt;
+}
+
+std::optional<milliseconds> kafka_intake::retry_delay(milliseconds now) const {
+  std::optional<milliseconds> least;
+  for (const auto& [partition, queue] : waiting_)
+    least = std::min(least.value_or(room_retry_max),
+                     std::max((now - queue.front().arrived) / 64, room_retry_min));
+  return least;
+}
+
+/// Half of the leader's requests are left for commits and acks.
+ticket_ptr kafka_intake::reserve(const partition_state& at, const batch& next) const {
+  memory_reservation memory{at.load->memory};
+  if (2 * at.load->tickets >= node_.bounds.partitions.waiting_max ||
+      node_.pending_bytes >= node_.bounds.storage.pending_bytes_max ||
+      !memory.try_resize(next.bytes.size()))
+    return nullptr;
+  return std::make_shared<batch_ticket>(at.load, std::move(memory));
+}
+
+auto kafka_intake::try_admit(const batch& next, milliseconds now) -> std::optional<admitted> {
+  const auto& at = partitions_.at(next.partition);
+  const bool is_numbered = kafka::has_producer_id(next.bytes.view());
+  if (!is_numbered && *at.is_halted)
+    return admitted{next, behind_refused_batch()};
+  const auto limits = limits_of_session(node_.bounds, kafka_producer);
+  auto ticket = reserve(at, next);
+  memory_reservation scratch{unpacking_};
+  if (ticket && kafka::has_compression(next.bytes.view())) {
+    // Its size is known only afterwards. The records and their conversion exist side by side.
+    scratch.resize(2 * limits.batch_bytes_max);
+    if (unpacking_.pool().used - scratch.bytes() >= unpacking_.pool().limit)
+      ticket.reset();
+  }
+  if (!ticket) {
+    if (now - next.arrived < room_wait_max)
+      return std::nullopt;
+    if (!is_numbered)
+      *at.is_halted = true;
+    return admitted{next, failure{ec::overloaded,
+                                  "the batch has waited 20 s for earlier ones to be committed "
+                                  "(memory.bytes-max, partitions.waiting-max, "
+                                  "storage.pending-bytes-max); try again later"}};
+  }
+  admitted made{next, std::nullopt, {}, std::move(ticket)};
+  made.request.producer = kafka_producer;
+  made.request.previous = next.append_time;
+  if (const auto fine = complete_request(made.request, made.what.bytes, limits, sender_); !fine)
+    return admitted{next, fine.error()};
+  made.ticket->memory.resize(made.what.bytes.size());
+  if (!is_numbered)
+    made.ticket->is_halted = at.is_halted;
+  return made;
+}
+
+} // namespace waybill
