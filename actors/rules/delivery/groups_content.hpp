@@ -9,6 +9,7 @@
 #include "actors/rules/delivery/trash_list.hpp"
 
 #include <map>
+#include <set>
 #include <span>
 #include <string>
 #include <utility>
@@ -49,10 +50,24 @@ struct groups_state::content {
   offset_set dormant;
   std::uint64_t revivals = 0;   ///< rises when such a message is needed again; not replicated
   std::size_t kafka_groups = 0; ///< of the kind `offsets`
+  /// Has every group with `group::skipped` messages, so that no turn looks at all groups.
+  std::set<std::string, std::less<>> may_have_skipped;
   /// The lowest `group::first_needed`, which each fetch asks for; none: it has to be found again.
   mutable std::optional<message_offset> lowest_needed;
 
-  group& insert(group made);
+  group& insert(group made) {
+    made.follow(next);
+    kafka_groups += made.policy().kind == group_kind::offsets ? 1 : 0;
+    auto name = made.name();
+    if (!made.skipped().empty())
+      may_have_skipped.insert(name);
+    return groups.emplace(std::move(name), std::move(made)).first->second;
+  }
+  void erase(const group& g) {
+    kafka_groups -= g.policy().kind == group_kind::offsets ? 1 : 0;
+    may_have_skipped.erase(g.name());
+    groups.erase(groups.find(g.name()));
+  }
   /// Runs a change of one group, and keeps `lowest_needed` if that cannot have moved.
   template <class Change>
   void change_one(const group* g, Change run) {

@@ -50,6 +50,8 @@ void groups_state::content::discard(group* g, const discard_request& request) {
       released.push_back(range);
     }
   }
+  if (g != nullptr && !g->skipped().empty())
+    may_have_skipped.insert(g->name());
   if (cause == discard_cause::start_at_end || (g != nullptr && is_passed_by_reader(*g, request)))
     keep_unclaimed(*g, released);
   else if (releases_unclaimed(cause) && !unclaimed.empty())

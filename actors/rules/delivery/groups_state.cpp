@@ -34,13 +34,6 @@ groups_state::~groups_state() = default;
 groups_state::groups_state(groups_state&&) noexcept = default;
 groups_state& groups_state::operator=(groups_state&&) noexcept = default;
 
-group& groups_state::content::insert(group made) {
-  made.follow(next);
-  kafka_groups += made.policy().kind == group_kind::offsets ? 1 : 0;
-  auto name = made.name();
-  return groups.emplace(std::move(name), std::move(made)).first->second;
-}
-
 offset_set groups_state::content::settled_in_common() const {
   offset_set common;
   if (groups.empty()) {
@@ -225,8 +218,7 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
     discard(&gone, {cause, r.discard, all, dead_letters});
   if (listener)
     listener->removed(g);
-  kafka_groups -= g.policy().kind == group_kind::offsets ? 1 : 0;
-  groups.erase(groups.find(g.name()));
+  erase(g);
   if (is_last) {
     unclaimed = {};
     for (const auto& range : settled_by_all.outside(all.front()))

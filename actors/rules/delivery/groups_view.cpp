@@ -142,8 +142,8 @@ std::optional<seek_effect> groups_state::effect_of(const group_record& seek) con
 
 std::optional<std::pair<wall_time, std::string_view>> groups_state::next_let_go() const {
   std::optional<std::pair<wall_time, std::string_view>> first;
-  for (const auto& [name, each] : content_->groups)
-    if (const auto& skipped = each.skipped();
+  for (const auto& name : content_->may_have_skipped)
+    if (const auto& skipped = content_->find(name)->skipped();
         !skipped.empty() && (!first || skipped.begin()->first < first->first))
       first = {skipped.begin()->first, name};
   return first;
