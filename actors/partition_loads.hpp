@@ -34,6 +34,7 @@ public:
   /// Is set when a batch of this session and partition is refused that its client will send again.
   /// No later one may overtake it. Null: the batch has a sequence number, which ensures that.
   flag is_halted;
+  bool is_lowest = false; ///< as in `kafka::batch_options`
 
 private:
   const std::shared_ptr<partition_load> load_;

@@ -4,9 +4,9 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/filter/header_reader.hpp"
-#include "actors/rules/kafka/leader_epochs.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "storage/model/compression.hpp"
+#include "storage/model/kafka_epochs.hpp"
 #include "storage/model/request_names.hpp"
 
 #include <algorithm>
@@ -260,7 +260,6 @@ void fetch_calls::ask(std::uint32_t part, const topic_ptr& topic) {
     return fail(part, *why);
   const auto bytes = reserve_read(part);
   auto& state = fetch.parts[part];
-  state.leader_epoch = kafka::leader_epoch_of(place.leading);
   state.wake = std::make_shared<const std::function<void()>>(
       [self = session_.self->address(), call = fetch.call, part] {
         caf::anon_send(caf::actor_cast<admin_session_actor>(self), atom::changed_v, call, part);
@@ -310,6 +309,7 @@ void fetch_calls::take(std::uint32_t part, const topic_view& topic, const fetch_
       fail(part, encoded.error());
       break;
     }
+    state.leader_epoch = kafka::leader_epoch_of(e.written);
     if (encoded->records > 0)
       answer.batches.push_back(encoded->bytes);
     answer.records += encoded->records;

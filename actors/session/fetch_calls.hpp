@@ -31,7 +31,7 @@ private:
     message_offset next{};
     std::uint64_t key = 0; ///< in `served_`
     std::uint64_t bytes = 0;
-    std::int32_t leader_epoch = -1;
+    std::int32_t leader_epoch = -1; ///< of the last entry that was read
     bool is_queued = true;
     std::shared_ptr<const std::function<void()>> wake{};
   };

@@ -9,8 +9,6 @@ namespace waybill {
 
 namespace {
 
-/// Below the clients' usual request timeout, so that they learn the reason.
-constexpr milliseconds room_wait_max{20'000};
 constexpr milliseconds room_retry_min{1}, room_retry_max{20};
 
 } // namespace
@@ -67,18 +65,19 @@ auto kafka_intake::try_admit(const batch& next, milliseconds now) -> std::option
       ticket.reset();
   }
   if (!ticket) {
-    if (now - next.arrived < room_wait_max)
+    if (now - next.arrived < next.options.wait_max)
       return std::nullopt;
     if (!is_numbered)
       *at.is_halted = true;
-    return admitted{next, failure{ec::overloaded,
-                                  "the batch has waited 20 s for earlier ones to be committed "
-                                  "(memory.bytes-max, partitions.waiting-max, "
-                                  "storage.pending-bytes-max); try again later"}};
+    return admitted{next,
+                    failure{ec::overloaded, "the batch has waited too long for earlier ones to be "
+                                            "committed (memory.bytes-max, partitions.waiting-max, "
+                                            "storage.pending-bytes-max); try again later"}};
   }
   admitted made{next, std::nullopt, {}, std::move(ticket)};
   made.request.producer = kafka_producer;
-  made.request.previous = next.append_time;
+  made.request.previous = next.options.previous();
+  made.ticket->is_lowest = next.options.is_lowest;
   if (const auto fine = complete_request(made.request, made.what.bytes, limits, sender_); !fine)
     return admitted{next, fine.error()};
   made.ticket->memory.resize(made.what.bytes.size());

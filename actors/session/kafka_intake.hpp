@@ -5,6 +5,7 @@
 
 #include "actors/context.hpp"
 #include "actors/partition_loads.hpp"
+#include "actors/rules/kafka/batch_options.hpp"
 
 #include <deque>
 
@@ -16,7 +17,7 @@ public:
     call_id call;
     std::uint32_t partition = 0;
     shared_bytes bytes;
-    batch_number append_time{}; ///< in milliseconds; 0: the records keep their timestamps
+    kafka::batch_options options;
     milliseconds arrived{};
   };
   /// A batch whose turn has come. Its bytes are converted, unless it is refused.

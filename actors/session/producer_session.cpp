@@ -284,7 +284,8 @@ struct producer_session_state {
     if (why)
       return turn_away(call, *why);
     if (intake) {
-      intake->add({call, partition, std::move(batch), previous, now_of(*self).steady});
+      const auto options = kafka::batch_options::from(number, previous);
+      intake->add({call, partition, std::move(batch), options, now_of(*self).steady});
       return admit_waiting();
     }
     const auto limits = limits_of_session(args.node->bounds, args.producer.name);
@@ -308,10 +309,9 @@ struct producer_session_state {
       auto next = intake->take(now);
       if (!next)
         break;
-      auto& [what, why, request, ticket] = *next;
-      if (!why)
-        why = refusal(what.partition, {}); // the leader may have ended meanwhile
-      if (why) {
+      auto& [what, refused, request, ticket] = *next;
+      if (const auto why =
+              refused ? refused : refusal(what.partition, {})) { // the leader may be gone
         turn_away(what.call, *why);
         continue;
       }
@@ -348,9 +348,8 @@ struct producer_session_state {
     WAYBILL_ASSERT(to.leader && unanswered.contains(request.question)); // a call awaits the answer
     const auto from = caf::actor_cast<publisher_actor>(self);
     if (auto ticket = intake ? std::move(unanswered.at(request.question).ticket) : nullptr)
-      self->send(to.leader, atom::publish_v, from, std::move(request), std::move(ticket));
-    else
-      self->send(to.leader, atom::publish_v, from, std::move(request));
+      return self->send(to.leader, atom::publish_v, from, std::move(request), std::move(ticket));
+    self->send(to.leader, atom::publish_v, from, std::move(request));
   }
 
   // ---- Interceptors -----------------------------------------------------------------------------
@@ -542,7 +541,8 @@ struct producer_session_state {
     auto& p = places[number];
     if (p.leader || !p.open)
       return;
-    p.elsewhere = is_known_elsewhere(found) ? std::optional{found.why} : std::nullopt;
+    p.elsewhere =
+        is_known_elsewhere(found) && !is_kafka() ? std::optional{found.why} : std::nullopt;
     if (found.leader)
       bind(number, found.leader);
     else if (found.out_of_service && !is_kafka())

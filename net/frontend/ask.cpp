@@ -136,8 +136,6 @@ std::optional<memory_reservation> client_context::reserve_listing() const {
   return memory;
 }
 
-/// After the deadline it runs anyway: the others may be waiting for a node that hangs, which is
-/// when an operator needs it.
 void client_context::list_in_turn(admin_call request, callback<client_answer> then,
                                   milliseconds deadline) {
   constexpr milliseconds retry_interval{10};
@@ -156,7 +154,6 @@ void client_context::list_in_turn(admin_call request, callback<client_answer> th
 }
 
 void client_context::ask_granted(admin_call request, callback<client_answer> then) {
-  constexpr milliseconds listing_wait_max{3'000};
   if (std::holds_alternative<list_topics_call>(request) ||
       std::holds_alternative<list_groups_call>(request))
     list_in_turn(std::move(request), std::move(then), loop_.now() + listing_wait_max);

@@ -21,6 +21,10 @@ inline constexpr std::size_t name_bytes_max = 256;
 /// The refusal of a list with more than `most` items.
 [[nodiscard]] failure too_many(const char* items, std::size_t most);
 
+/// Then a listing runs without its turn: the others may be waiting for a node that hangs, which is
+/// when an operator needs it.
+inline constexpr milliseconds listing_wait_max{3'000};
+
 enum class client_kind : std::uint8_t {
   connection, ///< is listed, and counts against the user's limit of connections
   /// Lives for one request. Its use of a topic is written to the access log every ten minutes, and

@@ -1,7 +1,7 @@
 // One compare-and-set enters the node and takes its producer ids.
 #include "net/kafka/broker_registry.hpp"
 
-#include "actors/rules/kafka/leader_epochs.hpp"
+#include "storage/model/kafka_epochs.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::kafka {
@@ -13,6 +13,8 @@ constexpr milliseconds registry_tick_interval{250};
 constexpr milliseconds producer_id_block_age_max{600'000};
 /// Links take a moment to connect, and to connect again.
 constexpr milliseconds cut_off_after{750};
+/// A node that is cut off enters this in the table, so that the others take its groups.
+constexpr process_id no_process{UINT64_MAX};
 
 /// 16 bytes in base64, which some tools decode.
 std::string draw_cluster_id() { return tls::random_text(21) + "A"; }
@@ -30,6 +32,8 @@ broker_registry::broker_registry(frontend::loop& home, const gateway_options& op
       connected_at_{home.now()} {
   const auto& node = *home.node().context;
   metadata_.subscribe(broker_table_prefix, std::bind_front(&broker_registry::take_table, this));
+  metadata_.subscribe("topics/", [this](const metadata_news&) { note_changed_logs(); });
+  has_partitions_ = !node.cluster.is_clustered;
   if (node.cluster.is_clustered) {
     metadata_.subscribe("partitions/", std::bind_front(&broker_registry::take_partitions, this));
     for (const auto& [id, each] : node.data->recovered())
@@ -51,9 +55,9 @@ bool broker_registry::awaits_adoption() const {
   return !is_registered_ || std::ranges::any_of(table_.brokers, &broker_info::has_unknown_replicas);
 }
 
-std::shared_ptr<const forced_epochs> broker_registry::forced() const {
+std::shared_ptr<const log_identities> broker_registry::logs() const {
   const std::lock_guard lock{guard_};
-  return forced_;
+  return logs_;
 }
 
 std::string broker_registry::cluster_id() const {
@@ -71,7 +75,9 @@ broker_registry::partitions_of(const topic_view& topic, std::span<const broker_i
     if (const auto leader = std::ranges::find(listed, place.node, &broker_info::node);
         place.leader && leader != listed.end()) {
       told.leader = leader->id;
-      told.leader_epoch = leader_epoch_of(place.leading);
+      // A client would take an older node's answer, which has none, for outdated.
+      if (home_.node().context->has_version(cluster_version_0_3))
+        told.leader_epoch = leader_epoch_of(place.leading);
     }
     const auto found = replicas_.find(partition_key({topic.id, number}));
     auto nodes = found == replicas_.end() ? replica_nodes{} : found->second;
@@ -122,66 +128,70 @@ void broker_registry::take_partitions(const metadata_news& news) {
       for (const auto& each : parsed->in_sync)
         nodes.in_sync.push_back(each.node);
       nodes.forced = parsed->forced;
-      has_new_forced_ |= nodes.forced != (before ? before.mapped().forced : epoch{});
+      if (nodes.forced != (before ? before.mapped().forced : epoch{}))
+        note_changed_logs();
     }
   }
   has_partitions_ = news.is_listed;
-  list_forced();
 }
 
-/// The records name topics only by their ids.
-void broker_registry::list_forced() {
-  if (!has_partitions_ || !has_new_forced_ || std::exchange(is_listing_forced_, true))
+/// The node's partitions hear of a change by themselves, perhaps a little later.
+void broker_registry::note_changed_logs() {
+  constexpr milliseconds duration{2'000};
+  logs_settled_at_ = home_.now() + duration;
+}
+
+void broker_registry::list_logs() {
+  if (!has_partitions_)
+    return note_changed_logs();
+  if (logs_listed_at_ > logs_settled_at_ || std::exchange(is_listing_logs_, true))
     return;
-  has_new_forced_ = false;
+  logs_listed_at_ = home_.now();
   admin_.ask(list_leaders_call{}, [this](client_answer&& answer) {
-    is_listing_forced_ = false;
+    is_listing_logs_ = false;
     const auto* const topics = std::get_if<topic_list>(&answer);
     if (!topics)
-      return void(has_new_forced_ = true);
+      return note_changed_logs();
     const std::lock_guard lock{guard_};
-    auto unnamed = std::ranges::count_if(
-        replicas_, [](const auto& each) { return each.second.forced != epoch{}; });
-    forced_epochs sums;
-    for (const auto& topic : *topics)
+    log_identities all;
+    for (const auto& topic : *topics) {
+      auto& identity = all[topic->name] = topic->id.value;
       for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
         if (const auto found = replicas_.find(partition_key({topic->id, number}));
-            found != replicas_.end() && found->second.forced != epoch{}) {
-          sums[topic->name] += found->second.forced.value;
-          --unnamed;
-        }
-    has_new_forced_ |= unnamed > 0; // the node has yet to hear of a topic
-    if (sums != *forced_)
-      forced_ = std::make_shared<const forced_epochs>(std::move(sums));
+            found != replicas_.end())
+          identity += found->second.forced.value;
+    }
+    if (all != *logs_)
+      logs_ = std::make_shared<const log_identities>(std::move(all));
   });
 }
 
-/// With the coordinator, one other node is no majority: each of the two would leave it to the
-/// other.
+/// With the coordinator, half of the nodes suffice: else each half would leave it to the other.
 void broker_registry::check_peers() {
-  std::size_t others = 0;
-  bool reaches_one = false;
-  for (const auto& each : nodes_)
-    if (each.name != self_.node) {
-      others += each.record.process != process_id{} ? 1U : 0U;
-      reaches_one |= each.reachable;
-    }
-  if (reaches_one || others < (home_.node().context->coordinator_up ? 2U : 1U))
+  std::size_t reached = 1, unreached = 0;
+  for (const auto& each : nodes_) {
+    if (each.name == self_.node)
+      continue;
+    if (each.reachable)
+      ++reached;
+    else if (each.record.process != process_id{})
+      ++unreached;
+  }
+  if (reached > unreached || (reached == unreached && home_.node().context->coordinator_up))
     connected_at_ = home_.now();
   const bool is_cut_off = home_.now() - connected_at_ >= cut_off_after;
   if (is_cut_off_.exchange(is_cut_off) == is_cut_off)
     return;
-  home_.node().log(is_cut_off
-                       ? "this node reaches no other node: it gives up its Kafka groups, and "
-                         "closes Kafka's connections"
-                       : "this node serves Kafka's clients again");
+  home_.node().log(is_cut_off ? "this node cannot reach most nodes of its cluster: it gives up its "
+                                "Kafka groups, and closes Kafka's connections"
+                              : "this node serves Kafka's clients again");
   start_update();
 }
 
 void broker_registry::tick() {
   home_.after(registry_tick_interval, [this] { tick(); });
   check_replicas();
-  list_forced();
+  list_logs();
   start_update();
   if (!home_.node().context->cluster.is_clustered || std::exchange(is_listing_nodes_, true))
     return;
@@ -224,7 +234,7 @@ void broker_registry::list_live() {
     const auto node = std::ranges::find(nodes_, each.node, &node_view::name);
     if (node != nodes_.end() && node->state == membership::removed && each.node != self_.node)
       continue;
-    if (each.process == process_id{})
+    if (each.process == no_process)
       continue;
     if (each.process == self_.process ||
         (node != nodes_.end() && (node->record.process == each.process ||
@@ -232,6 +242,8 @@ void broker_registry::list_live() {
       live_.push_back(each);
   }
 }
+
+process_id broker_registry::own_process() const { return is_cut_off_ ? no_process : self_.process; }
 
 bool broker_registry::needs_producer_ids() const {
   const std::lock_guard lock{guard_};

@@ -17,7 +17,7 @@ public:
   [[nodiscard]] std::vector<broker_info> live() const override;
   [[nodiscard]] bool awaits_adoption() const override;
   [[nodiscard]] bool is_cut_off() const override { return is_cut_off_; }
-  [[nodiscard]] std::shared_ptr<const forced_epochs> forced() const override;
+  [[nodiscard]] std::shared_ptr<const log_identities> logs() const override;
   [[nodiscard]] std::string cluster_id() const;
   /// Whether this process has entered the table.
   [[nodiscard]] bool is_registered() const { return is_registered_; }
@@ -40,11 +40,9 @@ private:
   void tick();
   void check_replicas();
   void check_peers();
-  void list_forced();
-  /// In the table. A node that is cut off names none, so that the others take its groups.
-  [[nodiscard]] process_id own_process() const {
-    return is_cut_off_ ? process_id{} : self_.process;
-  }
+  void note_changed_logs();
+  void list_logs();
+  [[nodiscard]] process_id own_process() const;
   void start_update();
   frontend::task<> update();
   [[nodiscard]] bool needs_producer_ids() const;
@@ -59,13 +57,13 @@ private:
   /// A replica of each stored topic that the coordinator has not listed since the node's start.
   std::map<topic_id, partition_id> unknown_replicas_;
   bool is_listing_nodes_ = false, is_listing_topics_ = false;
-  bool has_partitions_ = false, has_new_forced_ = false, is_listing_forced_ = false;
-  milliseconds block_taken_at_{}, connected_at_{};
+  bool has_partitions_ = false, is_listing_logs_ = false;
+  milliseconds block_taken_at_{}, connected_at_{}, logs_settled_at_{}, logs_listed_at_{};
   std::atomic<bool> is_registered_{false}, is_cut_off_{false};
   std::atomic<std::size_t> node_count_{1};
 
   mutable std::mutex guard_; ///< for the next five
-  std::shared_ptr<const forced_epochs> forced_ = std::make_shared<const forced_epochs>();
+  std::shared_ptr<const log_identities> logs_ = std::make_shared<const log_identities>();
   broker_table table_;
   std::vector<broker_info> live_;
   std::map<std::string, replica_nodes> replicas_; ///< by the key of the partition's record

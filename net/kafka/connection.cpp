@@ -135,7 +135,7 @@ bool connection::check_next(std::size_t size) {
     return false;
   }
   if (gateway_.brokers.is_cut_off() && !is_served_when_cut_off(next_.header)) {
-    log_refusal("this node reaches no other node, so Kafka's clients have to use those");
+    log_refusal("this node cannot reach most other nodes, so Kafka's clients have to use those");
     return false;
   }
   if (size > node.bounds.kafka.request_bytes_max)
@@ -201,11 +201,16 @@ bool connection::reserve_next(std::size_t size) {
 
 bool connection::reserve_listing() {
   auto memory = client()->reserve_listing();
-  if (memory)
-    next_.memory = *std::move(memory);
-  else
+  if (!listing_deadline_)
+    listing_deadline_ = on().now() + frontend::listing_wait_max;
+  if (!memory && on().now() < *listing_deadline_) {
     retry_timer_ = on().start_timer(memory_retry_interval, [this] { wake(); });
-  return memory.has_value();
+    return false;
+  }
+  listing_deadline_.reset();
+  next_.memory =
+      memory ? *std::move(memory) : memory_reservation{memory_account{on().node().memory().calls}};
+  return true;
 }
 
 void connection::set_unblocked() {

@@ -85,7 +85,7 @@ private:
   std::string_view unread_; ///< of `input_`
   slot next_;               ///< the request that is being read
   std::string frame_;       ///< what has come of it
-  std::optional<milliseconds> blocked_since_;
+  std::optional<milliseconds> blocked_since_, listing_deadline_;
   bool is_closing_ = false, is_woken_ = false;
 
   std::deque<slot> slots_;

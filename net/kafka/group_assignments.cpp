@@ -1,4 +1,4 @@
-// What a group's members must not be given, or must not keep, because of a partition's leader.
+// What a group's members must not be given, or must not keep, because of a partition's state.
 #include "net/kafka/group_host.hpp"
 
 namespace waybill::kafka {
@@ -87,17 +87,20 @@ frontend::task<> group_host::review(group_ptr group) {
 }
 
 /// Older clients know no leader epochs, and would go on at offsets that other records have now.
-void group_host::check_forced(const group_ptr& group) {
-  for (const auto& [topic, forced] : *forced_)
-    if (group->rules->note_forced(topic, forced, home_.now()))
+void group_host::check_logs(const group_ptr& group) {
+  if (std::exchange(group->checked_logs, logs_) == logs_)
+    return;
+  for (const auto& topic : group->rules->state().topics)
+    if (const auto found = logs_->find(topic);
+        found != logs_->end() && group->rules->note_log(topic, found->second, home_.now()))
       home_.node().log("the members of the Kafka group " + group_name_of(group->id) +
-                       " have to join again, because a partition of \"" + topic +
-                       "\" has got its leader by force");
+                       " have to join again, because the topic \"" + topic +
+                       "\" was replaced, or a partition has got its leader by force");
 }
 
 bool group_host::add_topic(owned_group& group, const std::string& topic) const {
-  const auto found = forced_->find(topic);
-  return group.rules->add_topic(topic, found == forced_->end() ? 0 : found->second);
+  const auto found = logs_->find(topic);
+  return group.rules->add_topic(topic, found == logs_->end() ? 0 : found->second);
 }
 
 } // namespace waybill::kafka

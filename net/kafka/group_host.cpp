@@ -215,8 +215,8 @@ void group_host::check_limits() {
 void group_host::tick() {
   timer_ = home_.start_timer(group_tick, [this] { tick(); });
   const auto now = home_.now();
-  const auto forced = brokers_.forced();
-  const bool scans = std::exchange(forced_, forced) != forced || now >= next_scan_;
+  const auto logs = brokers_.logs();
+  const bool scans = std::exchange(logs_, logs) != logs || now >= next_scan_;
   if (scans) {
     next_scan_ = now + (is_crowded() ? group_tick : retry_interval);
     check_limits();
@@ -228,7 +228,7 @@ void group_host::tick() {
   for (const auto& [key, group] : owned_) {
     if (group->fence == 0 || (!scans && group->rules->state().phase != group_phase::preparing))
       continue;
-    check_forced(group);
+    check_logs(group);
     if (!group->is_storing) // members may be waiting for the write
       group->rules->tick(now);
     tend(group);
@@ -237,7 +237,8 @@ void group_host::tick() {
   }
   if (!scans)
     return;
-  expire_dormant();
+  if (node_.bounds.kafka.group_expiry.count() > 0 && is_loaded_ && now >= next_dormant_scan_)
+    home_.spawn(expire_dormant());
   const auto live = brokers_.live();
   for (const auto& [key, state] : known_)
     if (stores_ < jobs_max && !owned_.contains(key) && is_here(choose(live, key, state.owner)))

@@ -81,17 +81,12 @@ private:
     std::map<std::string, topic_progress> topics{};
     std::size_t running = 0;    ///< of `topics`
     partition_names withheld{}; ///< from the assignments, until they have leaders
+    std::shared_ptr<const log_identities> checked_logs{};
     bool must_review = false, is_reviewing = false;
 
     [[nodiscard]] bool is_stored() const;
   };
   using group_ptr = std::shared_ptr<owned_group>;
-  /// A group whose record was removed to make room, until it expires.
-  struct dormant_group {
-    std::string id;
-    topic_names topics;
-    milliseconds used_at;
-  };
 
   // ---- Calls: group_host.cpp
   frontend::task<> serve(std::shared_ptr<group_call> call, frontend::callback<error> then);
@@ -122,10 +117,10 @@ private:
 
   frontend::task<bool> delete_record(group_ptr group);
 
-  // ---- Partitions without a leader, or with a forced one: group_assignments.cpp
+  // ---- Partitions without a leader, or with another log: group_assignments.cpp
   frontend::task<> withhold_leaderless(group_ptr group, member_request& sync);
   frontend::task<> review(group_ptr group);
-  void check_forced(const group_ptr& group);
+  void check_logs(const group_ptr& group);
   bool add_topic(owned_group& group, const std::string& topic) const;
 
   // ---- Presence in topics, and removal: group_topics.cpp
@@ -138,7 +133,7 @@ private:
   [[nodiscard]] bool is_crowded() const;
   [[nodiscard]] bool may_lie_dormant(const owned_group& group) const;
   frontend::task<> make_dormant(group_ptr group);
-  void expire_dormant();
+  frontend::task<> expire_dormant();
 
   /// Background work starts only while fewer tasks than this talk to partitions or ZooKeeper.
   static constexpr std::size_t jobs_max = 256;
@@ -151,15 +146,16 @@ private:
   mutable std::mutex guard_;                 ///< for `known_`, which only the first loop changes
   std::map<std::string, group_state> known_; ///< all groups, by key, without members
   std::map<std::string, group_ptr> owned_;   ///< by key
-  std::map<std::string, dormant_group> dormant_; ///< by key
+  /// For `kafka.group-expiry`, by key: since when a group has been without a record.
+  std::map<std::string, milliseconds> dormant_;
   std::size_t owned_bytes_ = 0, jobs_ = 0, stores_ = 0;
   shared_surveys surveys_{home_};
-  std::shared_ptr<const forced_epochs> forced_ = brokers_.forced();
+  std::shared_ptr<const log_identities> logs_ = brokers_.logs();
   limit_gauge groups_gauge_, members_gauge_;
   standing_alarm too_large_;
   milliseconds too_large_at_{};
   std::atomic<bool> is_loaded_{false}, is_confirmed_{false};
-  milliseconds next_scan_{};
+  milliseconds next_scan_{}, next_dormant_scan_{};
   std::shared_ptr<void> timer_;
 };
 

@@ -16,6 +16,17 @@ frontend::task<offset_results> ask_unless_queue(frontend::loop& on, std::string 
   co_return co_await ask_topic(on, std::move(topic), std::move(request));
 }
 
+/// False for a group that `waybill group set` has declared, and that waits for its first member.
+frontend::task<bool> has_commit(frontend::loop& on, std::string group, topic_names topics) {
+  const offset_request request{offset_request::kind::read, std::move(group)};
+  for (const auto& topic : topics) {
+    const auto results = co_await ask_topic(on, topic, request);
+    if (std::ranges::any_of(results, [](const auto& each) { return each && each->fence > 0; }))
+      co_return true;
+  }
+  co_return false;
+}
+
 } // namespace
 
 frontend::task<error> group_host::attach(group_ptr group, group_call& call) {
@@ -201,7 +212,7 @@ frontend::task<> group_host::expire(group_ptr group, topic_names topics) {
 bool group_host::is_crowded() const { return known_.size() > node_.bounds.kafka.groups_max / 2; }
 
 /// The partitions have its positions. Only the record has its type, an id that is no valid name,
-/// and the topics in which it expires, so such a group keeps its record while there is room.
+/// and tells exactly when it expires, so such a group keeps its record while there is room.
 bool group_host::may_lie_dormant(const owned_group& group) const {
   const auto& state = group.rules->state();
   const auto idle = home_.now() - group.used_at;
@@ -220,32 +231,46 @@ bool group_host::may_lie_dormant(const owned_group& group) const {
 }
 
 frontend::task<> group_host::make_dormant(group_ptr group) {
-  constexpr std::size_t expiring_max = 100'000;
   group->is_removing = true;
   ++jobs_;
-  const bool is_deleted = co_await delete_record(group);
+  co_await delete_record(group);
   --jobs_;
   group->is_removing = false;
   group->changed.notify();
-  const auto& topics = group->rules->state().topics;
-  if (is_deleted && node_.bounds.kafka.group_expiry.count() > 0 && !topics.empty() &&
-      dormant_.size() < expiring_max)
-    dormant_[group->key] = {group->id, topics, group->used_at};
 }
 
-void group_host::expire_dormant() {
-  std::vector<std::shared_ptr<group_call>> due;
-  std::erase_if(dormant_, [&](const auto& each) {
-    const auto& [id, topics, used_at] = each.second;
-    if (jobs_ + stores_ + due.size() >= jobs_max ||
-        home_.now() - used_at < node_.bounds.kafka.group_expiry)
-      return false;
-    due.push_back(std::make_shared<group_call>(
-        group_call{.what = group_call::kind::expire, .group = id, .topics = topics}));
-    return true;
-  });
-  for (const auto& each : due)
-    home_.spawn(serve(each, [](error) {}));
+/// Any use of a group gives it a record, which takes it out of `dormant_`.
+frontend::task<> group_host::expire_dormant() {
+  constexpr milliseconds interval_min{1'000}, interval_max{600'000};
+  const auto expiry = node_.bounds.kafka.group_expiry;
+  next_dormant_scan_ = milliseconds::max();
+  auto asked = surveys_.fresh(home_);
+  const auto survey = co_await asked;
+  const auto live = brokers_.live();
+  const auto before = std::exchange(dormant_, {});
+  std::vector<std::string> due;
+  for (const auto& [name, each] : survey->groups) {
+    const auto key = group_key_of(name);
+    if (each.kafka_topics.empty() || known_.contains(key) || owned_.contains(key) ||
+        !is_here(choose(live, key, {})))
+      continue;
+    const auto found = before.find(key);
+    const auto since = dormant_[key] = found == before.end() ? home_.now() : found->second;
+    if (home_.now() - since >= expiry)
+      due.push_back(name);
+  }
+  for (const auto& name : due) {
+    const auto call =
+        std::make_shared<group_call>(group_call{.what = group_call::kind::expire,
+                                                .group = name,
+                                                .topics = survey->groups.at(name).kafka_topics});
+    const bool has_committed = co_await has_commit(home_, name, call->topics);
+    if (dormant_.erase(group_key_of(name)) == 0 || !has_committed)
+      continue;
+    auto removal = serve(call, [](error) {});
+    co_await removal;
+  }
+  next_dormant_scan_ = home_.now() + std::clamp(expiry / 4, interval_min, interval_max);
 }
 
 } // namespace waybill::kafka

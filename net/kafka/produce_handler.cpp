@@ -3,9 +3,8 @@
 
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/kafka_metrics.hpp"
-#include "actors/partition_loads.hpp"
+#include "actors/rules/kafka/batch_options.hpp"
 #include "actors/rules/kafka/topic_configs.hpp"
-#include "storage/kafka/record_batch.hpp"
 #include "storage/model/request_names.hpp"
 
 namespace waybill::kafka {
@@ -14,8 +13,11 @@ namespace {
 
 /// Clients with `acks=1` may name a timeout that no sync can meet, since Kafka ignores it then.
 constexpr milliseconds produce_timeout_min{1'000}, produce_timeout_max{300'000};
+/// At most, and always less than the request's timeout, after which its client would send it again.
+constexpr milliseconds room_wait_max{20'000};
 
 constexpr milliseconds gaps_expected_for{10'000};
+constexpr std::size_t refused_batches_max = 10'000;
 /// A changed setting of a topic takes effect after this time.
 constexpr milliseconds settings_valid_for{250};
 
@@ -28,6 +30,12 @@ bool is_retried(error code) {
 } // namespace
 
 void produce_handler::handle(const std::shared_ptr<pending_produce>& produce) {
+  const auto timeout =
+      produce->message.acks == 0
+          ? produce_timeout_max
+          : std::clamp(produce->message.timeout, produce_timeout_min, produce_timeout_max);
+  produce->room_deadline = client_.on().now() + std::min(room_wait_max, timeout * 3 / 4);
+  produce->unanswered = 1; // a batch that is refused at once must not end the request
   for (auto& topic : produce->message.topics) {
     auto found = topics_.end();
     for (auto& each : topic.partitions) {
@@ -37,17 +45,13 @@ void produce_handler::handle(const std::shared_ptr<pending_produce>& produce) {
         found = find_or_add(topic.name);
       each.outcome.code = error::request_timed_out; // until its answer comes
       ++produce->unanswered;
-      found->second.waiting.push_back({produce, &each});
+      found->second.waiting.push_back({produce, &each, topic.name});
     }
     if (found != topics_.end())
       send_waiting(found);
   }
-  if (produce->unanswered == 0)
+  if (--produce->unanswered == 0)
     return finish(*produce);
-  const auto timeout =
-      produce->message.acks == 0
-          ? produce_timeout_max
-          : std::clamp(produce->message.timeout, produce_timeout_min, produce_timeout_max);
   produce->timer =
       client_.on().start_timer(timeout + client_.charge_published(0),
                                [this, alive = std::weak_ptr{is_alive_}, late = produce.get()] {
@@ -92,22 +96,29 @@ void produce_handler::send(topic_map::iterator topic, const queued_batch& batch)
                           "the batch has " + std::to_string(records.size()) +
                               " bytes, and max.message.bytes of topic \"" + topic->first +
                               "\" is " + std::to_string(to.batch_bytes_max)});
-  const auto append_time = to.has_append_time ? tls::time_now().time_since_epoch().count() : 0;
+  const auto* const lowest = lowest_refused(batch);
+  const batch_options options{
+      std::max(batch.of->room_deadline - client_.on().now(), milliseconds{0}),
+      to.has_append_time ? tls::time_now().time_since_epoch().count() : 0,
+      lowest && lowest->is_unknown && lowest->sequence == sequence_of(*batch.partition)};
   ++to.in_flight;
   to.producer->publish(
-      {static_cast<std::uint32_t>(batch.partition->index),
-       {},
-       {static_cast<std::uint64_t>(append_time)},
+      {static_cast<std::uint32_t>(batch.partition->index), options.number(), options.previous(),
        batch.of->frame.slice(records)},
-      [this, topic, batch, append_time](const result<publish_outcome>& outcome) {
+      [this, topic, batch, time = options.append_time](const result<publish_outcome>& outcome) {
         const auto& why = outcome ? outcome->why : outcome.error();
+        const bool is_unknown = outcome && why.code == ec::unknown_producer;
+        const auto code = is_unknown ? error::not_enough_replicas : produce_error_of(why.code);
         if (why.code == ec::none) {
           confirm(batch, *outcome);
-          batch.partition->timestamp = append_time > 0 && !outcome->repeated ? append_time : -1;
-        } else if (is_backpressure(why.code) && !has_producer_id(batch.partition->records)) {
+          batch.partition->timestamp = time > 0 && !outcome->repeated ? time : -1;
+        } else if ((code == error::not_enough_replicas || code == error::storage_error) &&
+                   !sequence_of(*batch.partition)) {
           batch.of->ends_connection = true;
         }
-        settle(batch, {produce_error_of(why.code), why.detail});
+        settle(batch, {code, why.detail});
+        if (auto* const refused = is_unknown ? lowest_refused(batch) : nullptr)
+          refused->is_unknown |= refused->sequence == sequence_of(*batch.partition);
         topic->second.is_stale |= why.code == ec::unknown_topic;
         --topic->second.in_flight;
         send_waiting(topic);
@@ -161,7 +172,33 @@ void produce_handler::confirm(const queued_batch& batch, const publish_outcome& 
   batch.partition->log_start = static_cast<std::int64_t>(outcome.log_start.value);
 }
 
+auto produce_handler::key_of(const queued_batch& batch) -> stream_key {
+  return {hash_of(batch.topic).low + static_cast<std::uint32_t>(batch.partition->index),
+          sequence_of(*batch.partition).value_or(batch_sequence{-1}).producer};
+}
+
+auto produce_handler::lowest_refused(const queued_batch& batch) -> refused_batch* {
+  const auto found = refused_.empty() ? refused_.end() : refused_.find(key_of(batch));
+  return found == refused_.end() ? nullptr : &found->second;
+}
+
+void produce_handler::note_outcome(const queued_batch& batch, error code) {
+  const auto sequence = sequence_of(*batch.partition);
+  if (!sequence)
+    return;
+  auto* const lowest = lowest_refused(batch);
+  if (!is_retried(code)) {
+    if (lowest && (code == error::none || lowest->sequence == *sequence))
+      refused_.erase(key_of(batch));
+  } else if (!lowest || sequence->epoch > lowest->sequence.epoch || *sequence < lowest->sequence) {
+    if (lowest || refused_.size() < refused_batches_max)
+      refused_[key_of(batch)] = {*sequence};
+  }
+}
+
 void produce_handler::settle(const queued_batch& batch, status outcome) {
+  if (outcome.code != error::out_of_order_sequence_number)
+    note_outcome(batch, outcome.code);
   // A refusal leaves a gap before the batches that are on their way. If librdkafka hears of that,
   // it sends all unanswered batches again under a new epoch, and the stored ones are doubled.
   if (is_retried(outcome.code))

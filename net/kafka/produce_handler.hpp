@@ -18,6 +18,7 @@ struct pending_produce {
   /// A batch without sequence numbers was refused for now. Those that its client has sent behind it
   /// would overtake it, and only the end of the connection tells them from its repetition.
   bool ends_connection = false;
+  milliseconds room_deadline{}; ///< a batch that still waits then is refused
   std::shared_ptr<void> timer{};
 };
 
@@ -33,6 +34,7 @@ private:
   struct queued_batch {
     std::shared_ptr<pending_produce> of;
     log_partition* partition;
+    std::string_view topic;
   };
   struct topic_producer {
     std::unique_ptr<frontend::producer> producer;
@@ -44,6 +46,14 @@ private:
     std::uint64_t batch_bytes_max = UINT64_MAX;
     milliseconds settings_expire{};
   };
+  /// A client retries from its lowest batch, and a connection loses none. So if a partition lacks
+  /// the batches before this one, and it comes again, they have gone to a log that no longer
+  /// exists.
+  struct refused_batch {
+    batch_sequence sequence;
+    bool is_unknown = false; ///< the leader has said that it lacks them
+  };
+  using stream_key = std::pair<std::uint64_t, std::int64_t>; ///< a partition's hash, and a producer
   using topic_map = std::map<std::string, topic_producer, std::less<>>;
 
   [[nodiscard]] topic_map::iterator find_or_add(std::string_view topic);
@@ -53,6 +63,10 @@ private:
   void read_settings(topic_map::iterator topic);
   void open(topic_map::iterator topic);
   void confirm(const queued_batch& batch, const publish_outcome& outcome);
+  [[nodiscard]] static stream_key key_of(const queued_batch& batch);
+  /// Null: none of the batch's producer and partition awaits its retry.
+  [[nodiscard]] refused_batch* lowest_refused(const queued_batch& batch);
+  void note_outcome(const queued_batch& batch, error code);
   void settle(const queued_batch& batch, status outcome);
   void finish(pending_produce& produce);
 
@@ -60,6 +74,7 @@ private:
   const gateway_options& options_;
   topic_map topics_;
   milliseconds gaps_expected_until_{}; ///< after a refusal that the client will retry
+  std::map<stream_key, refused_batch> refused_;
   /// A batch that waits for its quota keeps its request, and that its timer.
   const std::shared_ptr<bool> is_alive_ = std::make_shared<bool>(true);
 };

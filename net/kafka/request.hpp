@@ -19,7 +19,7 @@ struct request {
 /// The body of the response, after its header; none: the request is malformed.
 using response = std::optional<std::string>;
 
-using forced_epochs = std::map<std::string, std::uint64_t>;
+using log_identities = std::map<std::string, std::uint64_t>;
 
 /// Any thread.
 class broker_list {
@@ -30,11 +30,12 @@ public:
   /// Whether a node has replicas that await `waybill cluster adopt`. Until then, an unknown topic
   /// may have records and positions.
   [[nodiscard]] virtual bool awaits_adoption() const = 0;
-  /// Whether this node reaches none of the others, which may well be serving without it.
+  /// Whether this node is in a minority that cannot reach the others, which may well be serving
+  /// without it.
   [[nodiscard]] virtual bool is_cut_off() const = 0;
-  /// By topic: the sum of the epochs in which its partitions last got a leader by force, and so may
-  /// have lost records. The same pointer until it changes.
-  [[nodiscard]] virtual std::shared_ptr<const forced_epochs> forced() const = 0;
+  /// By topic: a number that changes when its offsets may have been given to other records, because
+  /// another topic has its name, or a leader was forced. The same pointer until one changes.
+  [[nodiscard]] virtual std::shared_ptr<const log_identities> logs() const = 0;
 
 protected:
   ~broker_list() = default;

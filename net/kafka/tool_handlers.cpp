@@ -11,6 +11,7 @@ namespace {
 
 /// Of one response. A request may name a partition many times.
 constexpr std::size_t described_producers_max = 200'000;
+constexpr milliseconds no_delay{0};
 
 find_offset_call usage_call(const std::string& topic, std::int32_t partition) {
   return {topic, static_cast<std::uint32_t>(partition), {offset_query::kind::usage}};
@@ -116,7 +117,7 @@ frontend::task<> handle_describe_log_dirs(exchange& call) {
         });
       } else if (const auto bytes = replica_bytes(*node.data, {view->id, number})) {
         topic.partitions.push_back({index, error::none, *bytes});
-        co_await call.client.on().sleep(milliseconds{0}); // the loop serves others between reads
+        co_await call.client.on().sleep(no_delay); // the loop serves others between reads
       }
     }
     co_await calls.run();

@@ -65,7 +65,7 @@ PARTS = {
     "net/frontend/protocol.hpp": MODEL,
     "net/frontend/": MODEL | {"net/client/administration.hpp", "net/listening.hpp", "net/wake_signal.hpp",
                               "net/watch_for_silence.hpp", "storage/kafka/record_batch.hpp", "tls/", "actors/", "config/"},
-    "net/kafka/": STORE | {"net/frontend/", "tls/", "actors/rules/kafka/", "actors/rules/amqp/names.hpp",
+    "net/kafka/": STORE | {"net/frontend/", "tls/", "actors/limit_gauge.hpp", "actors/rules/kafka/", "actors/rules/amqp/names.hpp",
                            "actors/figures/connection_registry.hpp",
                            "actors/figures/edge_counters.hpp", "actors/figures/kafka_metrics.hpp"},
     "net/amqp/": STORE | {"net/frontend/", "tls/", "actors/limit_gauge.hpp", "actors/coordination/cluster_records.hpp",

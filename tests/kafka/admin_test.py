@@ -121,7 +121,7 @@ def a_refused_topic_is_not_created(node: KafkaNode) -> None:
                         (KafkaError.INVALID_REPLICATION_FACTOR, NewTopic("new", 1, 3)),
                         (KafkaError.INVALID_REPLICA_ASSIGNMENT, NewTopic("new", 1, replica_assignment=[[1]])),
                         (KafkaError.INVALID_CONFIG, NewTopic("new", 1, config={"retention.ms": "soon"})),
-                        (KafkaError.INVALID_CONFIG, NewTopic("new", 1, config={"message.timestamp.type": "LogAppendTime"}))]:
+                        (KafkaError.INVALID_CONFIG, NewTopic("new", 1, config={"message.timestamp.type": "AnyTime"}))]:
         for validate_only in (True, False):
             error = refusal(lambda: ask(node, "create_topics", topic, validate_only=validate_only))
             must(f"{topic} gets error {code}", error.code() == code, error)

@@ -14,6 +14,7 @@ from support import kafka_brokers as brokers  # noqa: E402
 from support.checks import must, until  # noqa: E402
 from support.kafka_brokers import KafkaNode  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
+from wire_client import WireClient  # noqa: E402
 
 BACKLOG = [f"old-{each}" for each in range(30)]
 
@@ -45,6 +46,16 @@ def a_consumer_that_starts_at_the_end_leaves_the_backlog(node: KafkaNode) -> Non
         until("it commits", lambda: brokers.try_commit(watcher, "watched", [0], seen.offset() + 1))
     node.waybill.call("trash", "empty", "watched")
     must("the backlog does not depend on the trash", consumed(node, "watched", "billing", len(BACKLOG)) == BACKLOG)
+
+
+def so_does_one_that_was_reset_to_the_end(node: KafkaNode) -> None:
+    """kafkajs commits -1 for that."""
+    with_backlog(node, "reset")
+    with WireClient(node.address) as client:
+        for offset in -1, len(BACKLOG):
+            must("the commit succeeds", client.commit("watcher", "reset", offset) == 0)
+    node.waybill.call("trash", "empty", "reset")
+    must("the next group gets the backlog", consumed(node, "reset", "billing", len(BACKLOG)) == BACKLOG)
 
 
 def so_does_one_beside_a_reader_that_commits_nothing(node: KafkaNode) -> None:
@@ -167,7 +178,7 @@ def acknowledged_messages_do_not_return_through_kafka(node: KafkaNode) -> None:
 def main() -> None:
     with brokers.kafka_node(parse_bin(__doc__), "--delivery.timed-max=40", "--kafka.rebalance-delay=0ms") as node:
         brokers.run_cases(node, a_consumer_that_starts_at_the_end_leaves_the_backlog,
-                          so_does_one_beside_a_reader_that_commits_nothing,
+                          so_does_one_that_was_reset_to_the_end, so_does_one_beside_a_reader_that_commits_nothing,
                           a_commit_beyond_what_was_fetched_can_be_undone, so_can_one_after_a_restart,
                           deleted_records_come_back_for_stopped_groups,
                           purged_records_are_not_fetched, keeping_covers_unread_records, so_does_keeping_for_longer,

@@ -19,7 +19,7 @@ from wire_client import (FETCH, HEARTBEAT, LIST_OFFSETS, METADATA, OFFSET_FOR_LE
                          batch_headers, coordinator_of, try_call)
 
 YEAR_2020 = 1_577_836_800
-NOT_ENOUGH_REPLICAS, UNKNOWN_MEMBER_ID, OUT_OF_ORDER, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH = 19, 25, 45, 74, 75
+NOT_ENOUGH_REPLICAS, UNKNOWN_MEMBER_ID, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH = 19, 25, 74, 75
 
 
 def numbered(prefix: str, count: int) -> list[str]:
@@ -77,17 +77,20 @@ def an_idempotent_producer_outlives_its_topic(node: KafkaNode) -> None:
 
 
 def an_unknown_producer_starts_at_the_lowest_sequence_that_it_repeats(node: KafkaNode) -> None:
-    create_topic(node.address, "midway")
+    create_topic(node.address, "unknown")
     with WireClient(node.address) as client:
         producer = client.producer_id()
+        found = [client.produce("unknown", batch(b"a", producer, 0, sequence)) for sequence in (6, 5, 6, 6, 5, 6)]
+        must("no batch overtakes a lower one", found == [(NOT_ENOUGH_REPLICAS, -1)] * 4 + [(0, 0), (0, 1)], found)
 
-        def send(*sequences: int) -> list[tuple[int, int]]:
-            return [client.produce("midway", batch(b"x", producer, 0, each)) for each in sequences]
-        found = send(7, 8, 8)
-        must("none is stored while the lowest is not repeated", found == [(NOT_ENOUGH_REPLICAS, -1)] * 3, found)
-        found = send(7, 8, 7)
-        must("then they are stored, and only once", found == [(0, 0), (0, 1), (0, 0)], found)
-        must("a gap is still refused", send(10)[0][0] in (NOT_ENOUGH_REPLICAS, OUT_OF_ORDER))
+
+def a_topic_that_is_replaced_makes_its_groups_start_again(node: KafkaNode) -> None:
+    """Their offsets belong to another log."""
+    create_topic(node.address, "replaced")
+    with WireMember(node.address, "audit", ["replaced"]) as member:
+        must("a member joins", member.join_alone() == 0)
+        recreate(node, "replaced")
+        until("it is removed", lambda: member.call(HEARTBEAT, 0, **member.identity).error == UNKNOWN_MEMBER_ID)
 
 
 def every_api_has_the_leaders_epoch(node: KafkaNode) -> None:
@@ -158,6 +161,18 @@ def a_restore_ends_the_epoch_where_the_backup_ends(node: KafkaNode) -> None:
     for asked in saved, lost:
         check_epoch_end(node.address, "restored", asked, saved, 5)
     check_epoch_end(node.address, "restored", current, current, 25)
+
+
+def a_seek_or_purge_drops_the_epoch_of_the_last_commit(node: KafkaNode) -> None:
+    """Else a client would go back to where that epoch ended."""
+    produce(node.address, "moved", numbered("old", 10))
+    epoch = epoch_of(node.address, "moved")
+    with WireClient(node.address) as client:
+        for words, offset in (("group", "seek", "moved", "billing", "7"), 7), (("topic", "purge", "moved"), 10):
+            must("the commit succeeds", client.commit("billing", "moved", 2, epoch=epoch) == 0)
+            node.waybill.call(*words, "--yes")
+            found = client.position("billing", "moved")
+            must(f"the position after a {words[1]} has no epoch", (found.offset, found.epoch) == (offset, -1), found)
 
 
 def unread(node: KafkaNode, topic: str) -> int:
@@ -276,10 +291,12 @@ def main() -> None:
     binaries = parse_bin(__doc__)
     with kafka_node(binaries) as node:
         run_cases(node, an_unknown_producer_starts_at_the_lowest_sequence_that_it_repeats,
+                  a_topic_that_is_replaced_makes_its_groups_start_again,
                   an_idempotent_producer_outlives_its_topic, every_api_has_the_leaders_epoch,
                   a_request_with_another_epoch_is_refused, a_restart_begins_an_epoch_and_keeps_the_earlier_one,
                   a_commit_beyond_the_end_skips_no_later_record, a_negative_commit_is_stored_and_settles_nothing,
-                  rolled_back_messages_are_no_lag, rollbacks_are_no_errors_for_librdkafka,
+                  a_seek_or_purge_drops_the_epoch_of_the_last_commit, rolled_back_messages_are_no_lag,
+                  rollbacks_are_no_errors_for_librdkafka,
                   a_restore_ends_the_epoch_where_the_backup_ends)
     run_each(binaries, a_forced_leader_makes_groups_start_again_from_their_commits)
 

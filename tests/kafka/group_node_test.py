@@ -104,10 +104,9 @@ def positions_keep_their_order_and_metadata(node: KafkaNode) -> None:
     where = kafka.TopicPartition("orders", 1)
     with contextlib.closing(kafka.KafkaConsumer(bootstrap_servers=node.address, group_id="by hand")) as client:
         client.commit({where: kafka.OffsetAndMetadata(3, "note")})
-        for refused in (5, "x" * 4097), (-1, ""):
-            with contextlib.suppress(kafka.errors.OffsetMetadataTooLargeError, kafka.errors.OffsetOutOfRangeError):
-                client.commit({where: kafka.OffsetAndMetadata(*refused)})
-        must("refused commits change nothing", client.committed(where, metadata=True) == (3, "note"))
+        with contextlib.suppress(kafka.errors.OffsetMetadataTooLargeError):
+            client.commit({where: kafka.OffsetAndMetadata(5, "x" * 4097)})
+        must("a refused commit changes nothing", client.committed(where, metadata=True) == (3, "note"))
 
 
 def users_see_and_delete_only_what_is_granted(node: KafkaNode) -> None:

@@ -182,6 +182,22 @@ def a_partition_holds_fifty_times_as_many_groups_with_positions(binaries: Path) 
         must("native groups still count", [each == 0 for each in statuses] == [True, True, False], statuses)
 
 
+def dormant_groups_expire_once_an_expiry_is_set(binaries: Path) -> None:
+    with kafka_node(binaries, "--kafka.groups-max=1") as node:
+        def groups() -> list[str]:
+            return sorted(each["group"] for each in node.waybill.objects("group", "list", "orders"))
+        create_topic(node.address, "orders")
+        node.waybill.call("group", "set", "orders", "declared", "--kind", "offsets")
+        with WireClient(node.address) as client:
+            must("a group commits", client.commit("gone by", "orders", 0) == 0)
+            until("it lies dormant, under its mapped name", lambda: any(
+                each.group.startswith("kafka.gone_by.") for each in client.call_coordinator(LIST_GROUPS, 0).groups))
+        node.stop()
+        node.command.append("--kafka.group-expiry=1s")
+        node.start()
+        until("it expires, and the group that waits for its first member stays", lambda: groups() == ["declared"], details=groups)
+
+
 @contextlib.contextmanager
 def kafka_python_member(address: str, topics: list[str]) -> Iterator[set[tuple[str, int, int]]]:
     """Gives the topic, partition and offset of what it has read. It has a thread, since `poll` may outlast its timeout."""
@@ -242,7 +258,7 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))  # each member has a connection
     run_each(options.bin, limits_count_groups_with_members_and_are_reported,
              a_partition_holds_fifty_times_as_many_groups_with_positions, a_partition_without_a_leader_stops_no_other,
-             a_large_group_has_a_small_record_and_outlives_its_coordinator)
+             dormant_groups_expire_once_an_expiry_is_set, a_large_group_has_a_small_record_and_outlives_its_coordinator)
     say("idle groups keep their positions and lock nobody out")
     idle_groups_keep_their_positions_and_lock_nobody_out(options.bin, options.groups)
 

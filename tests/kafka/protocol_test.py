@@ -104,9 +104,9 @@ def sequences_and_ids_hold_across_a_crash(node: KafkaNode) -> None:
     with RawClient(node.address) as client:
         must("the cluster is the same", client.metadata("once") == before)
         must("producer ids rise", client.producer_id() > producer)
-        found = [client.produce("once", batch(b"a", producer, *each)) for each in ((0, 0), (0, 2), (0, 1), (1, 0), (0, 2))]
-        must("a repeat, a gap, the next, a new epoch, the old one",
-             found == [(0, 0), (45, -1), (0, 1), (0, 2), (47, -1)], found)
+        found = [client.produce("once", batch(b"a", producer, *each)) for each in ((0, 0), (0, 1), (0, 3), (1, 0), (0, 2))]
+        must("a repeat, the next, a gap, a new epoch, the old one",
+             found == [(0, 0), (0, 1), (45, -1), (0, 2), (47, -1)], found)
 
 
 def a_gap_behind_a_retriable_refusal_is_retriable(node: KafkaNode) -> None:
@@ -117,8 +117,11 @@ def a_gap_behind_a_retriable_refusal_is_retriable(node: KafkaNode) -> None:
         must("the first batch comes before its topic", client.produce("late", first) == (3, -1))
         client.metadata("late")
         must("the second cannot overtake it", client.produce("late", second) == (19, -1))
-        must("a connection without a refusal is told of the gap", other.produce("late", second) == (45, -1))
+        must("nor when it is sent again", client.produce("late", second) == (19, -1))
         must("the retries are stored in order", [client.produce("late", each) for each in (first, second)] == [(0, 0), (0, 1)])
+        beyond = batch(b"a", producer, 0, 3)
+        must("a gap soon after a refusal is retriable", client.produce("late", beyond) == (19, -1))
+        must("a connection without a refusal is told of the gap", other.produce("late", beyond) == (45, -1))
 
 
 def a_bad_request_closes_its_own_connection_with_one_line(node: KafkaNode) -> None:

@@ -7,6 +7,7 @@ from typing import Any
 
 from confluent_kafka import TIMESTAMP_CREATE_TIME, TIMESTAMP_LOG_APPEND_TIME, TopicPartition  # type: ignore[import]
 from kafka.protocol.admin import AlterConfigsRequest, CreateTopicsRequest  # type: ignore[import]
+from kafka.protocol.produce import ProduceRequest  # type: ignore[import]
 
 from raw_client import batch
 from support.checks import TIMEOUT, must, until
@@ -239,6 +240,16 @@ def the_size_limit_is_enforced_on_request(node: KafkaNode) -> None:
     must("a larger batch is refused", (codes := codes_around_the_size_limit(node)) == [0, MESSAGE_TOO_LARGE, 0, 0], codes)
 
 
+def a_refused_batch_does_not_end_its_request(node: KafkaNode) -> None:
+    create_topic(node.address, "narrow", 1, {"max.message.bytes": "100"})
+    create_topic(node.address, "wide")
+    request = ProduceRequest[7](None, -1, 60_000, [(topic, [(0, batch(bytes(200)))]) for topic in ("narrow", "wide")])
+    with WireClient(node.address) as client:
+        for offset in range(5):  # the later ones find the settings known
+            found = [partitions[0][1:3] for _, partitions in client.ask(request).topics]
+            must("the other batch is answered once it is stored", found == [(MESSAGE_TOO_LARGE, -1), (0, offset)], found)
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with kafka_node(binaries) as node:
@@ -248,7 +259,7 @@ def main() -> None:
                   the_size_limit_has_no_effect_by_default, without_users_there_are_no_acls, grants_are_shown_as_acls,
                   a_monitor_gets_offsets_but_no_records)
     with kafka_node(binaries, "--kafka.enforce-max-message-bytes=true") as node:
-        run_cases(node, the_size_limit_is_enforced_on_request)
+        run_cases(node, the_size_limit_is_enforced_on_request, a_refused_batch_does_not_end_its_request)
 
 
 if __name__ == "__main__":

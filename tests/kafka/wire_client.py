@@ -263,6 +263,7 @@ class WireMember(WireClient):
         super().__init__(address)
         self.identity: dict[str, Any] = {"group": group, "member": "", "generation": -1}
         self.subscription = Codec().write(SUBSCRIPTION, {"topics": topics})
+        self.metadata()  # the node keeps only a few connections that have not logged in
 
     def __enter__(self) -> "WireMember":
         return self

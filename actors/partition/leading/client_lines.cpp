@@ -29,7 +29,8 @@ void client_lines::publish(publish_desk& to, const publisher_actor& session,
     receipts_[session].push_back(std::move(outcome));
   };
   if (!ticket->is_halted || !*ticket->is_halted)
-    return to.publish(request, std::move(answer));
+    return to.publish(request, std::move(answer),
+                      ticket->is_lowest ? lost_batches::skipped : lost_batches::reported);
   auto refused = request;
   refused.refused = behind_refused_batch();
   to.publish(refused, std::move(answer));

@@ -131,7 +131,7 @@ std::vector<group_view> deliveries::views(std::span<const std::string> groups) c
     view.policy = state.policy();
     view.start = state.start_offset();
     view.floor = state.floor();
-    if (!is_negative(state.position().offset.value_or(view.floor)))
+    if (state.has_started())
       view.committed = state.position().offset;
     view.leased = leading.out_count() + leading.overflowed_count();
     view.delayed = leading.delayed_count();

@@ -75,6 +75,8 @@ void group::follow(const message_offset& next) {
   counted_to_ = std::max(next, start_);
 }
 
+bool group::has_started() const { return position_.offset && !is_negative(*position_.offset); }
+
 group_counts group::counts() const {
   auto all = counts_;
   if (log_end_ && counted_to_ < *log_end_)
@@ -178,7 +180,7 @@ void group::discard(offset_range range, discard_cause cause, wall_time kept_unti
   attempts_.erase(attempts_.lower_bound(range.first), attempts_.lower_bound(range.end));
   if (cause == discard_cause::purge && policy_.kind == group_kind::offsets &&
       position_.offset < floor())
-    position_.offset = floor();
+    position_ = {floor(), position_.metadata, position_.fence};
 }
 
 void group::forget_skipped(offset_range range) {
@@ -193,7 +195,9 @@ std::vector<offset_range> group::go_back(offset_range rest, const offset_set& ma
                                          std::span<const addressed_range> addressed) {
   auto again = reopen(rest, may_be_gone, addressed);
   if (policy_.kind == group_kind::offsets)
-    position_.offset = floor(); // the target may be gone, which would make clients reset
+    // The target may be gone, which would make clients reset. The last commit's epoch would make
+    // them go back to where that epoch ended.
+    position_ = {floor(), position_.metadata, position_.fence};
   return again;
 }
 
@@ -202,6 +206,7 @@ std::vector<offset_range> group::reopen(offset_range rest, const offset_set& may
   if (start_ > rest.first) {
     settled_.remove({rest.end, start_}); // a start that lay ahead of the log
     start_ = rest.first;
+    counted_to_ = std::min(counted_to_, rest.end);
   }
   offset_set again{settled_.inside(rest)};
   for (const auto& range : may_be_gone.inside(rest))

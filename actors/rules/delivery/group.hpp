@@ -79,6 +79,8 @@ public:
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const group_policy& policy() const noexcept { return policy_; }
   [[nodiscard]] const group_position& position() const noexcept { return position_; }
+  /// Whether it has a position that is an offset.
+  [[nodiscard]] bool has_started() const;
   [[nodiscard]] message_offset start_offset() const noexcept { return start_; }
   [[nodiscard]] message_offset floor() const { return settled_.floor(); }
   [[nodiscard]] const offset_set& settled() const noexcept { return settled_; }

@@ -101,7 +101,7 @@ void groups_state::content::keep_unclaimed(const group& starting,
   for (const auto& [name, each] : groups) {
     if (name == starting.name())
       continue;
-    if ((each.policy().kind == group_kind::leases || each.position().offset) &&
+    if ((each.policy().kind == group_kind::leases || each.has_started()) &&
         !amqp::is_stream_group(name))
       return;
     for (const auto& range : each.settled().ranges())

@@ -268,8 +268,7 @@ void groups_state::content::commit(group& g, const group_record& r, groups_liste
   if (g.policy().kind != group_kind::offsets || r.fence < g.position().fence)
     return;
   const auto floor = g.floor();
-  const auto before = g.position().offset.value_or(floor);
-  const bool goes_back = r.start < std::min(is_negative(before) ? floor : before, next);
+  const bool goes_back = r.start < std::min(g.has_started() ? *g.position().offset : floor, next);
   g.set_position({r.start, r.metadata, r.fence, r.leader_epoch});
   if (!r.unfetched.empty())
     discard(&g, {r.discard.cause, r.discard, r.unfetched});

@@ -38,19 +38,17 @@ group_position position_of(const groups_state& state, std::string_view group) {
   return g.policy().kind == group_kind::offsets ? g.position() : group_position{g.floor()};
 }
 
-group_position resume_position(const groups_state& state, std::string_view group) {
+group_position resume_position(const groups_state& state, std::string_view group, wall_time now) {
   auto position = position_of(state, group);
   if (!position.offset || is_negative(*position.offset))
     return position;
-  const auto& all = state.read();
-  const auto& g = all.groups.find(group)->second;
-  const auto end = std::min(*position.offset, all.next);
-  auto next = *position.offset;
-  if (const auto open = g.settled().outside({g.floor(), end});
-      !open.empty() && open.back().end == end)
-    next = open.back().first;
-  next = all.transactions.rolled_back().first_outside(next);
-  if (std::exchange(position.offset, next) != next)
+  const auto arrived =
+      position.leader_epoch == beyond_the_end
+          ? unsettled_in(state, group, acknowledged_by_commit(state, group, *position.offset, now))
+          : offset_ranges{};
+  const auto next = state.transactions().rolled_back().first_outside(
+      arrived.empty() ? *position.offset : arrived.front().first);
+  if (std::exchange(position.offset, next) != next || position.leader_epoch == beyond_the_end)
     position.leader_epoch = -1;
   return position;
 }

@@ -12,9 +12,12 @@ namespace waybill {
 [[nodiscard]] message_offset log_start_of(const groups_state& state);
 /// That of a group of the kind `leases` is its floor.
 [[nodiscard]] group_position position_of(const groups_state& state, std::string_view group);
+/// Is stored as the leader epoch of a commit beyond the end of the log, where no record has one.
+inline constexpr std::int32_t beyond_the_end = -2;
 /// Where a consumer continues. That is the position, but behind messages that were rolled back
 /// there, and before messages that have arrived since a commit beyond the end of the log.
-[[nodiscard]] group_position resume_position(const groups_state& state, std::string_view group);
+[[nodiscard]] group_position resume_position(const groups_state& state, std::string_view group,
+                                             wall_time now);
 /// Whether a member of some group of the kind `offsets` may be reading at this offset.
 [[nodiscard]] bool has_reader_at(const groups_state& state, message_offset offset);
 /// The part of these ascending ranges that the group has not settled. @pre it exists

@@ -104,39 +104,19 @@ batch_verdict sequence_table::judge(const sequence_claim& claim) const {
   return take_it{};
 }
 
-batch_verdict sequence_table::admit(const sequence_claim& claim, epoch leading) {
-  auto verdict = judge(claim);
+bool sequence_table::may_lack_earlier(const sequence_claim& claim, epoch leading) const {
+  if (pending_.contains(claim.producer))
+    return false;
   const auto known = committed_.find(claim.producer);
-  const auto* const last = known == committed_.end() ? nullptr : &known->second.batches.back();
-  if (pending_.contains(claim.producer) || (last && last->entry.written >= leading))
-    return verdict;
-  const auto* const why = std::get_if<failure>(&verdict);
-  const bool is_ahead =
-      !last || claim.epoch > known->second.opened ||
-      (claim.first.value - last->number.value - last->message_count) % sequence_modulus <
-          sequence_modulus / 2;
-  if (why ? why->code != ec::out_of_order || !is_ahead : !std::holds_alternative<take_it>(verdict))
-    return verdict;
-  if (first_offers_.size() >= limits_.producers_max && !first_offers_.contains(claim.producer))
-    first_offers_.erase(first_offers_.begin());
-  const std::pair offer{claim.epoch, claim.first};
-  const auto [entry, is_new] = first_offers_.try_emplace(claim.producer, offer);
-  auto& lowest = entry->second;
-  if (!is_new && offer == lowest)
-    return take_it{};
-  if (claim.epoch == lowest.first && claim.first > lowest.second)
-    return wrong_sequence(claim, lowest.second.value);
-  lowest = offer;
-  if (!why)
-    return verdict;
-  return failure{ec::overloaded, "the partition lacks the batches of producer " +
-                                     std::to_string(claim.producer) + " before sequence " +
-                                     std::to_string(claim.first.value) +
-                                     ": send the unconfirmed batches again, in order"};
+  if (known == committed_.end())
+    return true;
+  const auto& last = known->second.batches.back();
+  const auto gap = (claim.first.value - last.number.value - last.message_count) % sequence_modulus;
+  return last.entry.written < leading &&
+         (claim.epoch > known->second.opened || gap < sequence_modulus / 2);
 }
 
 void sequence_table::appended(const sequence_claim& claim, log_index entry) {
-  first_offers_.erase(claim.producer);
   pending_[claim.producer].emplace_back(claim, entry);
 }
 

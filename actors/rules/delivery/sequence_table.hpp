@@ -42,11 +42,9 @@ public:
   // ---- The leader
   /// @errors in the verdict: `fenced`, `out_of_order`
   [[nodiscard]] batch_verdict judge(const sequence_claim& claim) const;
-  /// As `judge`, but a producer may go on behind batches that this log never had or has lost: after
-  /// its topic was created again, a restore, or a forced leader. Such a batch is taken when it
-  /// comes for the second time, because a client repeats its batches from the lowest one.
-  /// @errors in the verdict: also `overloaded`, for the first time
-  [[nodiscard]] batch_verdict admit(const sequence_claim& claim, epoch leading);
+  /// For a batch that is out of order: whether the ones before it may be in a log that is gone,
+  /// because the topic was created again or restored, or its leader forced.
+  [[nodiscard]] bool may_lack_earlier(const sequence_claim& claim, epoch leading) const;
   void appended(const sequence_claim& claim, log_index entry);
 
 private:
@@ -59,8 +57,6 @@ private:
   std::uint64_t forgotten_ids_end_;
   /// Only at the leader: not committed yet.
   std::map<std::uint64_t, std::deque<std::pair<sequence_claim, log_index>>> pending_;
-  /// Likewise: the lowest batch that each producer has offered who has stored none in this epoch.
-  std::map<std::uint64_t, std::pair<producer_epoch, batch_number>> first_offers_;
 };
 
 /// The highest timestamp of a batch's records; none: it is not a Kafka client's.

@@ -47,7 +47,6 @@ error produce_error_of(ec code) {
   case ec::not_leader: // it may have stored the batch
     return error::request_timed_out;
   case ec::unknown_producer:
-  case ec::unreachable: // the node is cut off, and has not passed the batch on
     return error::not_leader_or_follower;
   case ec::overloaded:
   case ec::extension_failed:

@@ -319,12 +319,12 @@ void group_coordinator::reassign(milliseconds now) {
     rebalance(now);
 }
 
-bool group_coordinator::note_forced(const std::string& topic, std::uint64_t forced,
-                                    milliseconds now) {
-  if (!state_.topics.contains(topic) || std::exchange(state_.forced[topic], forced) == forced)
+bool group_coordinator::note_log(const std::string& topic, std::uint64_t log, milliseconds now) {
+  const auto before = state_.topics.contains(topic) ? std::exchange(state_.logs[topic], log) : log;
+  if (before == log)
     return false;
   ++revision_;
-  if (state_.members.empty())
+  if (before == 0 || state_.members.empty())
     return false;
   while (!state_.members.empty())
     remove(std::string{state_.members.begin()->first}, error::unknown_member_id, now);
@@ -333,7 +333,7 @@ bool group_coordinator::note_forced(const std::string& topic, std::uint64_t forc
   return true;
 }
 
-bool group_coordinator::add_topic(const std::string& name, std::uint64_t forced) {
+bool group_coordinator::add_topic(const std::string& name, std::uint64_t log) {
   if (state_.topics.contains(name))
     return true;
   auto bytes = name.size();
@@ -342,14 +342,14 @@ bool group_coordinator::add_topic(const std::string& name, std::uint64_t forced)
   if (bytes > group_topic_bytes_max)
     return false;
   state_.topics.insert(name);
-  if (forced > 0)
-    state_.forced[name] = forced;
+  if (log > 0)
+    state_.logs[name] = log;
   ++revision_;
   return true;
 }
 
 void group_coordinator::remove_topic(const std::string& name) {
-  state_.forced.erase(name);
+  state_.logs.erase(name);
   revision_ += state_.topics.erase(name);
 }
 

@@ -67,13 +67,13 @@ public:
 
   /// Has the members join again, unless they are doing so.
   void reassign(milliseconds now);
-  /// If the topic's value has changed, its log may have lost records that members have read. They
-  /// are all removed, so that they commit nothing more, and fetch their positions again.
+  /// If the topic's log has another identity than before, the offsets that members have read mean
+  /// nothing. They are all removed, so that they commit nothing more, and fetch their positions.
   /// @returns whether any were
-  bool note_forced(const std::string& topic, std::uint64_t forced, milliseconds now);
+  bool note_log(const std::string& topic, std::uint64_t log, milliseconds now);
 
-  /// @param forced as for `note_forced` @returns false: the record has no room for it
-  bool add_topic(const std::string& name, std::uint64_t forced = 0);
+  /// @param log as for `note_log` @returns false: the record has no room for it
+  bool add_topic(const std::string& name, std::uint64_t log = 0);
   void remove_topic(const std::string& name);
   /// Of all members.
   [[nodiscard]] topic_names topics_in_use() const;

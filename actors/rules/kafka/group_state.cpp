@@ -77,11 +77,11 @@ std::string encode_record(const group_state& state, std::size_t plain_bytes_max)
   const auto members = encode_members(state.members);
   const bool is_plain = members.size() <= plain_bytes_max;
   record += is_plain ? members : encode_members({});
-  if (is_plain && state.forced.empty())
+  if (is_plain && state.logs.empty())
     return record;
   for (const auto& each : state.topics) {
     out.varint(state.member_counts.contains(each) ? state.member_counts.at(each) : 0);
-    out.varint(state.forced.contains(each) ? state.forced.at(each) : 0);
+    out.varint(state.logs.contains(each) ? state.logs.at(each) : 0);
   }
   out.text(is_plain ? std::string{} : pack(members));
   return record;
@@ -107,8 +107,8 @@ std::optional<group_state> decode_record(std::string_view record, std::string_vi
   for (const auto& each : state.topics) {
     if (const auto count = static_cast<std::uint32_t>(in.varint()))
       extended.member_counts[each] = count;
-    if (const auto forced = in.varint())
-      extended.forced[each] = forced;
+    if (const auto log = in.varint())
+      extended.logs[each] = log;
   }
   packed = in.text();
   if (in.good())

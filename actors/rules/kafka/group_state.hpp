@@ -55,8 +55,8 @@ struct group_state {
   std::map<std::string, group_member> members{}; ///< by id
   /// By topic, as `count_members` found them for the record.
   std::map<std::string, std::uint32_t> member_counts{};
-  /// By topic: what `broker_list::forced` was when the members got their positions, unless 0.
-  std::map<std::string, std::uint64_t> forced{};
+  /// By topic: what `broker_list::logs` was when the members got their positions, unless 0.
+  std::map<std::string, std::uint64_t> logs{};
 
   /// No less than its record takes.
   [[nodiscard]] std::size_t bytes() const;

@@ -140,6 +140,13 @@ std::uint32_t declared_records(const log_partition& of) {
   return static_cast<std::uint32_t>(in.int32());
 }
 
+std::optional<batch_sequence> sequence_of(const log_partition& of) {
+  constexpr std::size_t producer_id_at = 43;
+  reader in{of.records.substr(producer_id_at), {}};
+  const batch_sequence found{in.int64(), in.int16(), in.int32()};
+  return found.producer < 0 ? std::nullopt : std::optional{found};
+}
+
 fetch_message read_fetch(reader& in) {
   in.int32(); // a follower's id
   fetch_message message{std::chrono::milliseconds{std::max(in.int32(), 0)}, std::max(in.int32(), 0),

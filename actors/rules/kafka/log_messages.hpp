@@ -6,6 +6,7 @@
 #include "actors/rules/kafka/wire.hpp"
 #include "storage/model/types.hpp"
 
+#include <compare>
 #include <vector>
 
 namespace waybill::kafka {
@@ -43,6 +44,14 @@ struct produce_message {
 void write_produce(writer& out, const log_topics& topics);
 /// As the batch's header says. @pre `read_produce` has not refused it
 [[nodiscard]] std::uint32_t declared_records(const log_partition& of);
+struct batch_sequence {
+  std::int64_t producer = 0;
+  std::int16_t epoch = 0;
+  std::int32_t first = 0;
+  friend auto operator<=>(const batch_sequence&, const batch_sequence&) = default;
+};
+/// Likewise; none: its producer is not idempotent.
+[[nodiscard]] std::optional<batch_sequence> sequence_of(const log_partition& of);
 
 inline constexpr std::int16_t first_fetch_by_id = 13;
 struct fetch_message {

@@ -4,7 +4,7 @@
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
-#include "actors/rules/kafka/leader_epochs.hpp"
+#include "storage/model/kafka_epochs.hpp"
 
 #include <algorithm>
 

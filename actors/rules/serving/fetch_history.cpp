@@ -1,6 +1,7 @@
 // Notes fetched ranges, and holds commits against them.
 #include "actors/rules/serving/fetch_history.hpp"
 
+#include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 
@@ -47,7 +48,8 @@ void fetch_history::applied(const entry& /*e*/, const applied_entry& changes,
   const auto* const record = std::get_if<group_record>(&changes.record);
   if (record == nullptr)
     return;
-  if (record->action == group_action::commit || record->action == group_action::remove)
+  if ((record->action == group_action::commit && !is_negative(record->start)) ||
+      record->action == group_action::remove)
     since_creation_.erase(record->group);
   if (const auto policy = context_.groups().policy_of(record->group);
       record->action != group_action::restore || !policy || policy->kind != group_kind::offsets)
@@ -64,7 +66,9 @@ fetch_history::doubt fetch_history::check_commit(const std::string& group,
   if (covered.empty())
     return {};
   const auto& groups = context_.groups();
-  const auto position = position_of(groups, group).offset;
+  auto position = position_of(groups, group).offset;
+  if (position && is_negative(*position))
+    position.reset(); // the group may start at the end, like a new one
   const auto end = covered.back().end;
   const auto floor = groups.first_unsettled(group, {});
   const auto reopened =

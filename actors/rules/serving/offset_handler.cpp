@@ -16,8 +16,12 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
     return answer(failure{ec::limit_reached, "a commit's metadata may have at most " +
                                                  std::to_string(commit_metadata_bytes_max) +
                                                  " bytes"});
-  const answer_to<void> report = [this, group = request.group, answer](const result<void>& done) {
-    answer(done ? result<offset_result>{resume_position(context_.groups(), group)} : done.error());
+  const answer_to<void> report = [this, group = request.group, what = request.what,
+                                  answer](const result<void>& done) {
+    if (!done)
+      return answer(done.error());
+    answer(what == kind::read ? resume_position(context_.groups(), group, context_.lead().stamp())
+                              : position_of(context_.groups(), group));
   };
   // A replaced leader may not know the first commit, and its answer would reset the position.
   if (request.what == kind::read)
@@ -70,7 +74,10 @@ void offset_handler::commit(const offset_request& request, const answer_to<void>
   }
   record.metadata = request.metadata;
   record.fence = request.fence;
-  record.leader_epoch = context_.has_version_0_3() ? request.leader_epoch : -1;
+  if (context_.has_version_0_3())
+    record.leader_epoch = !is_negative(request.offset) && request.offset > lead.log().next_offset()
+                              ? beyond_the_end
+                              : std::max(request.leader_epoch, -1);
   const auto own = pending.insert(request.offset);
   context_.append(entry_kind::group, record,
                   [this, group = request.group, fence = request.fence, own,

@@ -74,8 +74,15 @@ batch_verdict publish_desk::judge(const publish_request& request) const {
   auto& lead = context_.lead();
   if (const auto key = request_key_in(request.producer))
     return lead.state().requests().judge({*key, request.number.value}, lead.stamp());
-  if (const auto id = kafka_producer_in(request.producer))
-    return lead.state().sequences().admit(sequence_of(*id, request), lead.leading());
+  if (const auto id = kafka_producer_in(request.producer)) {
+    const auto claim = sequence_of(*id, request);
+    auto verdict = lead.state().sequences().judge(claim);
+    if (auto* const why = std::get_if<failure>(&verdict);
+        why && why->code == ec::out_of_order &&
+        lead.state().sequences().may_lack_earlier(claim, lead.leading()))
+      why->code = ec::unknown_producer;
+    return verdict;
+  }
   if (request.producer == request_producer || request.producer == kafka_producer)
     return take_it{};
   return lead.state().senders().judge(claim_of(request));
@@ -91,7 +98,7 @@ void publish_desk::note_appended(const publish_request& request, log_index entry
     state.senders().appended(claim_of(request), entry);
 }
 
-void publish_desk::publish(const publish_request& request, receipt_to answer) {
+void publish_desk::publish(const publish_request& request, receipt_to answer, lost_batches lost) {
   auto& lead = context_.lead();
   if (is_kafka_producer(request.producer))
     answer = [this, then = std::move(answer)](publish_outcome outcome) {
@@ -106,7 +113,10 @@ void publish_desk::publish(const publish_request& request, receipt_to answer) {
   };
   if (const auto why = lead.refusal())
     return refuse(*why);
-  const auto verdict = judge(request);
+  auto verdict = judge(request);
+  if (const auto* const why = std::get_if<failure>(&verdict);
+      why && why->code == ec::unknown_producer && lost == lost_batches::skipped)
+    verdict = take_it{};
   if (const auto* const why = std::get_if<failure>(&verdict))
     return refuse(*why);
   if (const auto* const found = std::get_if<already_committed>(&verdict)) {

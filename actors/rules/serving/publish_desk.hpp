@@ -22,6 +22,12 @@ struct opening_request {
   std::string user{}; ///< owns the name; empty: an administrator asks
 };
 
+/// What follows if a Kafka producer's earlier batches may be in a log that is gone.
+enum class lost_batches : std::uint8_t {
+  reported, ///< as `unknown_producer`
+  skipped   ///< the producer is known to have none of them left to send
+};
+
 class publish_desk final : public partition_observer {
 public:
   publish_desk(const desk_context& context, const retention_watch& retention,
@@ -33,7 +39,8 @@ public:
   void open(const opening_request& request, answer_to<opened_here> answer);
   /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it,
   /// unless it is a Kafka client's.
-  void publish(const publish_request& request, receipt_to answer);
+  void publish(const publish_request& request, receipt_to answer,
+               lost_batches lost = lost_batches::reported);
   /// Has all replicas forget the older half of Kafka's producers, if there are many.
   void forget_old_producers();
 

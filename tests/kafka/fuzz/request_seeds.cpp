@@ -40,7 +40,13 @@ const std::map<api, std::string> request_shapes{
     {api::delete_groups, "[ group ;"},
     {api::incremental_alter_configs, "[ 1 orders [ cleanup.policy 1 compact ; ; 1 ;"},
     {api::offset_delete, "group [ orders [ 4"},
-    {api::describe_cluster, "1 1 ;"}};
+    {api::describe_cluster, "1 1 ;"},
+    {api::offset_for_leader_epoch, "4 [ orders [ 4 4 4 ; ; ;"},
+    {api::describe_acls, "1 orders 1 - - 1 1 ;"},
+    {api::create_acls, "[ 1 orders 1 User:shop host 1 1 ; ;"},
+    {api::delete_acls, "[ 1 - 1 - - 1 1 ; ;"},
+    {api::describe_log_dirs, "[ orders [ 4 ; ;"},
+    {api::describe_producers, "[ orders [ 4 ; ;"}};
 
 std::string seed_of(const api_info& which, std::string_view bytes) {
   writer out{{which.version_max, which.version_max >= which.first_flexible}};

@@ -5,6 +5,7 @@
 #include "actors/rules/kafka/apis.hpp"
 #include "actors/rules/kafka/group_messages.hpp"
 #include "actors/rules/kafka/log_messages.hpp"
+#include "actors/rules/kafka/tool_messages.hpp"
 #include "storage/kafka/crc32c.hpp"
 #include "storage/kafka/record_batch.hpp"
 
@@ -23,7 +24,11 @@ public:
     const auto bytes = in_.rest().size();
     answer();
     told_.is_refused |= !in_.good();
-    demand(out_.take().size() <= 1'024 + 64 * bytes, "a small request has a small response");
+    // Each topic has some thirty settings, and their synonyms.
+    const bool has_settings =
+        header_.key == api::describe_configs || header_.key == api::create_topics;
+    demand(out_.take().size() <= 1'024 + (has_settings ? 512 : 64) * bytes,
+           "a small request has a small response");
     return told_;
   }
 
@@ -71,6 +76,27 @@ private:
         demand(!given->password.empty(), "a login by PLAIN has a secret");
       return in_.end_struct();
     default:
+      return tool_api();
+    }
+  }
+
+  void tool_api() {
+    switch (header_.key) {
+    case api::offset_for_leader_epoch:
+      return write_epoch_ends(out_, read_epoch_ends(in_));
+    case api::describe_acls:
+      return answer_describe_acls(
+          in_, out_, {}, {acl_of("shop", acl_operation::read, acl_resource::topic, "or*")});
+    case api::create_acls:
+      return answer_create_acls(in_, out_, {});
+    case api::delete_acls:
+      return answer_delete_acls(in_, out_, {});
+    case api::describe_log_dirs:
+      return write_log_dirs(
+          out_, {.path = "/", .topics = read_named_partitions(in_).value_or(described_topics{})});
+    case api::describe_producers:
+      return write_producers(out_, read_named_partitions(in_).value_or(described_topics{}));
+    default:
       return group_api();
     }
   }
@@ -80,6 +106,9 @@ private:
     for (const auto kind : {consumer_bytes::subscription, consumer_bytes::assignment})
       demand(topics_named_in(in_.rest(), kind).size() <= in_.rest().size(),
              "every topic takes a byte");
+    std::string assignment{in_.rest()};
+    remove_assigned(assignment, {{"orders", 0}});
+    demand(assignment.size() <= in_.rest().size(), "an assignment only shrinks");
     if (const auto state = decode_group(in_.rest()))
       demand(decode_group(encode_group(*state)).has_value(),
              "a group's record can be written again");

@@ -90,7 +90,9 @@ TEST_CASE("settings are checked, and lists change by their items") {
 
 TEST_CASE("a topic is described by the retention that is in effect") {
   const auto all = describe_topic_configs({{"retention.ms", "5"}}, {1s, 2s}, 1, {});
-  CHECK(all.back().name + "=" + all.back().value == "retention.ms=2000");
+  const auto found = std::ranges::find(all, "retention.ms", &described_config::name);
+  REQUIRE(found != all.end());
+  CHECK(found->value == "2000");
 }
 
 } // namespace waybill::kafka::cluster_tests

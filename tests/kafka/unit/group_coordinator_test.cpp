@@ -177,20 +177,20 @@ TEST_CASE_METHOD(test_group, "Large members are packed, or left out of the recor
   CHECK(decode_group_head(record).value().member_counts == state.member_counts);
   fail_over(record);
   CHECK(heartbeat(b) == (fits ? error::none : error::unknown_member_id));
-  CHECK(rules.state().forced == state.forced);
+  CHECK(rules.state().logs == state.logs);
 }
 
 TEST_CASE_METHOD(test_group, "A forced leader removes the members once, also after a failover") {
   rules.add_topic("orders", 17);
   form();
-  CHECK_FALSE(rules.note_forced("orders", 17, now));
-  CHECK_FALSE(rules.note_forced("other", 18, now));
+  CHECK_FALSE(rules.note_log("orders", 17, now));
+  CHECK_FALSE(rules.note_log("other", 18, now));
   fail_over(encode_group(rules.state()));
-  CHECK(rules.note_forced("orders", 18, now));
+  CHECK(rules.note_log("orders", 18, now));
   CHECK(rules.admit_commit(a.who, now) == error::unknown_member_id);
   a = b = {};
   form();
-  CHECK_FALSE(rules.note_forced("orders", 18, now));
+  CHECK_FALSE(rules.note_log("orders", 18, now));
   CHECK(heartbeat(a) == error::none);
 }
 

@@ -45,38 +45,14 @@ TEST_CASE("the last five batches are recognised by their sequences, also after a
   CHECK(s.takes({7, {}, {18}, 1}));
 }
 
-TEST_CASE("a producer goes on behind lost batches, but never past one that it still has") {
+TEST_CASE("only a gap that lies before this leader's epoch may be one of lost batches") {
   sequence_scene s;
-  const epoch leading{5};
-  const auto answer = [&](const sequence_claim& claim) {
-    const auto verdict = s.table.admit(claim, leading);
-    return std::holds_alternative<failure>(verdict) ? std::get<failure>(verdict).code : ec::none;
-  };
-  SECTION("the log has never had its batches") {
-    CHECK(answer({7, {}, {10}, 2}) == ec::overloaded);
-    CHECK(answer({7, {}, {12}, 2}) == ec::out_of_order);
-    CHECK(answer({7, {}, {12}, 2}) == ec::out_of_order);
-    CHECK(answer({7, {}, {10}, 2}) == ec::none);
-  }
-  SECTION("its first batch was refused for another reason") {
-    for (int round = 0; round < 3; ++round) {
-      CHECK(answer({7, {}, {0}, 10}) == ec::none);
-      CHECK(answer({7, {}, {10}, 2}) == ec::out_of_order);
-    }
-  }
-  SECTION("the log has lost its last batches") {
-    s.commit({7, {}, {0}, 3});
-    CHECK(answer({7, {}, {1}, 1}) == ec::out_of_order);
-    CHECK(answer({7, {}, {1}, 1}) == ec::out_of_order);
-    CHECK(answer({7, {}, {10}, 2}) == ec::overloaded);
-    CHECK(answer({7, {}, {10}, 2}) == ec::none);
-  }
-  SECTION("it has stored a batch under this leader") {
-    s.last.written = leading;
-    s.commit({7, {}, {0}, 3});
-    CHECK(answer({7, {}, {10}, 2}) == ec::out_of_order);
-    CHECK(answer({7, {}, {10}, 2}) == ec::out_of_order);
-  }
+  CHECK(s.table.may_lack_earlier({7, {}, {10}, 2}, epoch{5}));
+  s.last.written = epoch{5};
+  s.commit({7, {}, {0}, 3});
+  CHECK_FALSE(s.table.may_lack_earlier({7, {}, {10}, 2}, epoch{5}));
+  CHECK(s.table.may_lack_earlier({7, {}, {10}, 2}, epoch{6}));
+  CHECK_FALSE(s.table.may_lack_earlier({7, {}, {1}, 1}, epoch{6}));
 }
 
 TEST_CASE("a sequence counts from the moment its batch is appended") {

@@ -1,4 +1,4 @@
-// Leader epochs as Kafka's clients see them. Pure. Source: docs/internals/replication.md.
+// Leader epochs as Kafka's clients see them. Pure. Source: docs/internals/delivery.md.
 #pragma once
 
 #include "storage/model/records.hpp"
