@@ -42,13 +42,15 @@ group_position resume_position(const groups_state& state, std::string_view group
   auto position = position_of(state, group);
   if (!position.offset || is_negative(*position.offset))
     return position;
-  const auto arrived =
-      position.leader_epoch == beyond_the_end
-          ? unsettled_in(state, group, acknowledged_by_commit(state, group, *position.offset, now))
-          : offset_ranges{};
+  offset_ranges arrived;
+  if (position.leader_epoch < -1) {
+    position.leader_epoch = beyond_the_end(position.leader_epoch);
+    arrived =
+        unsettled_in(state, group, acknowledged_by_commit(state, group, *position.offset, now));
+  }
   const auto next = state.transactions().rolled_back().first_outside(
       arrived.empty() ? *position.offset : arrived.front().first);
-  if (std::exchange(position.offset, next) != next || position.leader_epoch == beyond_the_end)
+  if (std::exchange(position.offset, next) != next)
     position.leader_epoch = -1;
   return position;
 }

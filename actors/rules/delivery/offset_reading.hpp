@@ -4,6 +4,8 @@
 
 #include "actors/rules/delivery/groups_state.hpp"
 
+#include <algorithm>
+
 namespace waybill {
 
 /// The first message that some group may still get; without a group, the first that waits for one.
@@ -12,8 +14,11 @@ namespace waybill {
 [[nodiscard]] message_offset log_start_of(const groups_state& state);
 /// That of a group of the kind `leases` is its floor.
 [[nodiscard]] group_position position_of(const groups_state& state, std::string_view group);
-/// Is stored as the leader epoch of a commit beyond the end of the log, where no record has one.
-inline constexpr std::int32_t beyond_the_end = -2;
+/// A commit beyond the end of the log stores its leader epoch in this form, which is below -1. The
+/// function is its own inverse.
+[[nodiscard]] constexpr std::int32_t beyond_the_end(std::int32_t leader_epoch) {
+  return -3 - std::min(leader_epoch, INT32_MAX - 2);
+}
 /// Where a consumer continues. That is the position, but behind messages that were rolled back
 /// there, and before messages that have arrived since a commit beyond the end of the log.
 [[nodiscard]] group_position resume_position(const groups_state& state, std::string_view group,

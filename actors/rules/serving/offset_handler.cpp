@@ -74,10 +74,11 @@ void offset_handler::commit(const offset_request& request, const answer_to<void>
   }
   record.metadata = request.metadata;
   record.fence = request.fence;
-  if (context_.has_version_0_3())
-    record.leader_epoch = !is_negative(request.offset) && request.offset > lead.log().next_offset()
-                              ? beyond_the_end
-                              : std::max(request.leader_epoch, -1);
+  if (context_.has_version_0_3()) {
+    record.leader_epoch = std::max(request.leader_epoch, -1);
+    if (!is_negative(request.offset) && request.offset > lead.log().next_offset())
+      record.leader_epoch = beyond_the_end(record.leader_epoch);
+  }
   const auto own = pending.insert(request.offset);
   context_.append(entry_kind::group, record,
                   [this, group = request.group, fence = request.fence, own,
