@@ -42,15 +42,15 @@ class Backup:
         node = Node(waybill.parents[1], work / "restored", port, work / "restored.log", f"--net.socket={socket}")
         cli = CommandLine(waybill.parents[1], port)
         cli.environment = {key: value for key, value in cli.environment.items() if not key.startswith("WAYBILL_")}
+        count = len(receipts.read_text().splitlines())
         try:
             node.start()
             for check in (["verify", "--file", str(receipts), "--quiet"], ["audit", "--deep"]):
-                status, said = cli.try_call("--server", f"unix:{socket}", *check)
+                status, said = cli.try_call("--server", f"unix:{socket}", *check, timeout=120 + count / 1000)  # each is a request
                 if status != 0:
                     wrong.append(f"waybill {check[0]} fails on the restored directory: {said[-1000:]}")
         finally:
             node.kill_if_alive()
         if not wrong:
-            count = len(receipts.read_text().splitlines())
             say(f"The backup is restored up to {report['reached']}; all {count:,} receipts are valid in both.")
         return wrong

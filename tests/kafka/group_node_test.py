@@ -11,7 +11,7 @@ from confluent_kafka import OFFSET_INVALID, KafkaError, TopicPartition  # type: 
 
 from group_clients import Member, await_shares, committed, fill, listed_groups, outsider
 from support.checks import TIMEOUT, must, until
-from support.kafka_brokers import KafkaNode, create_topic, kafka_node, produce, refusal, run_cases, try_commit
+from support.kafka_brokers import KafkaNode, create_topic, kafka_node, produce, run_cases, try_commit
 from support.programs import ask_http, free_port, parse_bin
 
 HTTP = f"127.0.0.1:{free_port()}"

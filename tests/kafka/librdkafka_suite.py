@@ -78,7 +78,8 @@ def configure(cluster: KafkaCluster, scenario: str) -> None:
     for address in cluster.addresses.values():  # librdkafka fails its requests to a broker that another does not list
         until(f"{address} lists all nodes",
               lambda: len(AdminClient({"bootstrap.servers": address}).list_topics(timeout=60).brokers) == len(cluster.addresses))
-    settings = {"bootstrap.servers": cluster.address}
+    # The library would seed by the millisecond, and tests that start together would draw the same topic names.
+    settings = {"bootstrap.servers": cluster.address, "enable.random.seed": "false"}
     if scenario == "login":
         token = cluster.call("user", "add", "suite", "--manage", "*", "--publish", "*", "--consume", "*/*", "--token").strip()
         settings |= {"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.username": "suite",

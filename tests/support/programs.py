@@ -131,11 +131,11 @@ class CommandLine:
             sys.exit(f"waybill {' '.join(map(str, words))} ended with {done.returncode}: {done.stderr}")
         return done.stdout
 
-    def try_call(self, *words: Word, lines: Iterable[object] = ()) -> tuple[int, str]:
+    def try_call(self, *words: Word, lines: Iterable[object] = (), timeout: float = 120) -> tuple[int, str]:
         """@returns the exit status, and what it said, errors behind the rest. It has no terminal. `lines`: its
         standard input"""
         done = subprocess.run([self.program, *words], env=self.environment, stdout=subprocess.PIPE,
-                              stderr=subprocess.PIPE, text=True, timeout=120,
+                              stderr=subprocess.PIPE, text=True, timeout=timeout,
                               input="".join(f"{line}\n" for line in lines))
         return done.returncode, done.stdout + done.stderr
 
