@@ -24,12 +24,14 @@ struct bad_content : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+enum class written_by : std::uint8_t { anybody, node };
+
 /// A flat array that is read in place where it is aligned for Cap'n Proto, else through a copy.
 /// Construction throws unless the bytes are exactly one flat array.
 class flat_message {
 public:
-  explicit flat_message(std::string_view bytes)
-      : bytes_{bytes}, words_{aligned(bytes)}, reader_{words_, options_for(words_.size())} {
+  explicit flat_message(std::string_view bytes, written_by author = written_by::anybody)
+      : bytes_{bytes}, words_{aligned(bytes)}, reader_{words_, options_for(words_.size(), author)} {
     if (bytes.empty())
       throw bad_content{"it has no bytes"};
     if (bytes.size() % sizeof(capnp::word) != 0)
@@ -65,10 +67,11 @@ public:
 private:
   /// Many pointers may lead to one place, so a small message could stand for a large one. Total
   /// reading is therefore bounded by the array's size. The constant leaves room for lists of empty
-  /// elements, which count a word each.
-  static capnp::ReaderOptions options_for(std::size_t words) {
+  /// elements, which count a word each. A checkpoint has any number of pointers that count so, but
+  /// no more than it has words.
+  static capnp::ReaderOptions options_for(std::size_t words, written_by author) {
     capnp::ReaderOptions options;
-    options.traversalLimitInWords = words + 16 * 1024;
+    options.traversalLimitInWords = (author == written_by::node ? 2 * words : words) + 16 * 1024;
     options.nestingLimit = 16; // deeper than any of our schemas goes
     return options;
   }
@@ -91,9 +94,10 @@ private:
 
 /// The result of `read`; for bad bytes, a failure with `code`, `what` and the reason.
 template <class T, class Read>
-result<T> read_flat(std::string_view bytes, ec code, const char* what, Read read) {
+result<T> read_flat(std::string_view bytes, ec code, const char* what, Read read,
+                    written_by author = written_by::anybody) {
   try {
-    flat_message message{bytes};
+    flat_message message{bytes, author};
     return read(message);
   } catch (const kj::Exception& e) {
     return failure{code, std::string{what} + " cannot be read: " + e.getDescription().cStr()};

@@ -55,6 +55,22 @@ TEST_CASE("only a gap that lies before this leader's epoch may be one of lost ba
   CHECK_FALSE(s.table.may_lack_earlier({7, {}, {1}, 1}, epoch{6}));
 }
 
+TEST_CASE("a checkpoint with very many of Kafka's groups and producers can be read") {
+  partition_snapshot state;
+  state.groups.resize(50'000);
+  state.sequences.resize(state.groups.size());
+  for (std::uint64_t i = 0; i < state.groups.size(); ++i) {
+    state.groups[i].group = "cache-" + std::to_string(i);
+    state.groups[i].position = {message_offset{i}};
+    state.sequences[i].producer = "waybill-kafka";
+    state.sequences[i].instance = i;
+  }
+  const auto decoded = decode_partition_snapshot(encode(state));
+  REQUIRE(decoded);
+  const bool is_same = *decoded == state;
+  CHECK(is_same);
+}
+
 TEST_CASE("a sequence counts from the moment its batch is appended") {
   sequence_scene s;
   CHECK(s.refusal({7, {}, {2}, 2}) == ec::out_of_order);
