@@ -460,10 +460,8 @@ std::string encode_as(const T& value) {
 
 template <class T, class Schema>
 result<T> decode_as(std::string_view bytes, const char* what) {
-  return read_flat<T>(
-      bytes, ec::damaged, what,
-      [](flat_message& in) -> result<T> { return take(in.root<Schema>()); },
-      detail::written_by::node);
+  const auto read = [](flat_message& in) -> result<T> { return take(in.root<Schema>()); };
+  return read_flat<T>(bytes, ec::damaged, what, read, detail::written_by::node);
 }
 
 } // namespace
