@@ -141,7 +141,8 @@ void client_context::list_in_turn(admin_call request, callback<client_answer> th
   constexpr milliseconds retry_interval{10};
   auto memory = reserve_listing();
   if (!memory && loop_.now() < deadline)
-    return loop_.after(retry_interval, [=, weak = weak_from_this()] {
+    return loop_.after(retry_interval, [weak = weak_from_this(), request = std::move(request),
+                                        then = std::move(then), deadline] {
       if (const auto self = weak.lock(); self && !self->is_closed_)
         self->list_in_turn(request, then, deadline);
     });

@@ -15,8 +15,8 @@ struct pending_produce {
   /// Is called once, possibly at once, when every batch has its outcome or the time is over.
   std::function<void(const pending_produce&)> then;
   std::size_t unanswered = 0;
-  /// A batch without sequence numbers was refused for now. Those that its client has sent behind it
-  /// would overtake it, and only the end of the connection tells them from its repetition.
+  /// A batch without sequence numbers got a retriable error. Those that its client has sent behind
+  /// it would overtake it, and only the end of the connection tells them from its repetition.
   bool ends_connection = false;
   milliseconds room_deadline{}; ///< a batch that still waits then is refused
   std::shared_ptr<void> timer{};

@@ -35,21 +35,6 @@ log_topics read_log_topics(reader& in, topic_naming naming,
   return topics;
 }
 
-void write_log_topics(writer& out, const log_topics& topics,
-                      void (*write_fields)(writer&, const log_partition&)) {
-  out.count(topics.size());
-  for (const auto& topic : topics) {
-    out.text(topic.name);
-    out.count(topic.partitions.size());
-    for (const auto& each : topic.partitions) {
-      out.int32(each.index);
-      write_fields(out, each);
-      out.end_struct();
-    }
-    out.end_struct();
-  }
-}
-
 void read_fetch_partition(reader& in, log_partition& partition) {
   if (in.version() >= 9)
     partition.current_epoch = in.int32();
@@ -118,7 +103,7 @@ produce_message read_produce(reader& in) {
 }
 
 void write_produce(writer& out, const log_topics& topics) {
-  write_log_topics(out, topics, [](writer& to, const log_partition& partition) {
+  write_topics(out, topics, [](writer& to, const log_partition& partition) {
     to.code(partition.outcome.code);
     to.int64(partition.offset);
     if (to.version() >= 2)
@@ -218,7 +203,7 @@ log_topics read_list_offsets(reader& in) {
 void write_list_offsets(writer& out, const log_topics& topics) {
   if (out.version() >= 2)
     out.int32(0); // throttle time
-  write_log_topics(out, topics, [](writer& to, const log_partition& partition) {
+  write_topics(out, topics, [](writer& to, const log_partition& partition) {
     to.code(partition.outcome.code);
     to.int64(partition.timestamp);
     to.int64(partition.offset);
@@ -273,7 +258,7 @@ log_topics read_delete_records(reader& in) {
 
 void write_delete_records(writer& out, const log_topics& topics) {
   out.int32(0); // throttle time
-  write_log_topics(out, topics, [](writer& to, const log_partition& partition) {
+  write_topics(out, topics, [](writer& to, const log_partition& partition) {
     to.int64(partition.offset);
     to.code(partition.outcome.code);
   });

@@ -49,28 +49,21 @@ acl_filter read_filter(reader& in) {
   return filter;
 }
 
-/// @returns how many
-std::size_t skip_filters(reader& in) {
+/// The response to a change of ACLs. `end_result` writes what a result has after its error.
+void answer_each_filter(reader& in, writer& out, const status& outcome,
+                        void (*end_result)(writer&)) {
   const auto count = in.count();
   for (auto left = count; left > 0 && in.good(); --left)
     read_filter(in);
   in.end_struct();
-  return count;
-}
-
-void write_topics(writer& out, const described_topics& topics,
-                  void (*write_fields)(writer&, const described_partition&)) {
-  out.count(topics.size());
-  for (const auto& topic : topics) {
-    out.text(topic.name);
-    out.count(topic.partitions.size());
-    for (const auto& each : topic.partitions) {
-      out.int32(each.index);
-      write_fields(out, each);
-      out.end_struct();
-    }
-    out.end_struct();
+  out.int32(0); // throttle time
+  out.count(count);
+  for (auto left = count; left > 0; --left) {
+    out.code(outcome.code);
+    out.text_or_null(outcome.message);
+    end_result(out);
   }
+  out.end_struct();
 }
 
 } // namespace
@@ -165,26 +158,14 @@ void answer_describe_acls(reader& in, writer& out, const status& outcome,
 }
 
 void answer_create_acls(reader& in, writer& out, const status& outcome) {
-  auto left = skip_filters(in);
-  out.int32(0); // throttle time
-  for (out.count(left); left > 0; --left) {
-    out.code(outcome.code);
-    out.text_or_null(outcome.message);
-    out.end_struct();
-  }
-  out.end_struct();
+  answer_each_filter(in, out, outcome, [](writer& to) { to.end_struct(); });
 }
 
 void answer_delete_acls(reader& in, writer& out, const status& outcome) {
-  auto left = skip_filters(in);
-  out.int32(0); // throttle time
-  for (out.count(left); left > 0; --left) {
-    out.code(outcome.code);
-    out.text_or_null(outcome.message);
-    out.count(0); // deleted ones
-    out.end_struct();
-  }
-  out.end_struct();
+  answer_each_filter(in, out, outcome, [](writer& to) {
+    to.count(0); // deleted ones
+    to.end_struct();
+  });
 }
 
 } // namespace waybill::kafka

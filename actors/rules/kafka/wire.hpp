@@ -93,4 +93,21 @@ private:
   wire_format format_;
 };
 
+/// Topics by name, each with its partitions. `write_fields` writes what follows a partition's
+/// index.
+template <class Topics, class WriteFields>
+void write_topics(writer& out, const Topics& topics, const WriteFields& write_fields) {
+  out.count(topics.size());
+  for (const auto& topic : topics) {
+    out.text(topic.name);
+    out.count(topic.partitions.size());
+    for (const auto& each : topic.partitions) {
+      out.int32(each.index);
+      write_fields(out, each);
+      out.end_struct();
+    }
+    out.end_struct();
+  }
+}
+
 } // namespace waybill::kafka
