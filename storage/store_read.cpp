@@ -273,9 +273,9 @@ result<recovered_partition> store_impl::current(partition_id partition) const {
   }
   now.promised = promised(partition);
   auto newest = state_->read_checkpoint(partition);
-  if (!newest)
+  if (!newest && !now.damage) // else recovery has reported it, and the replica is to be replaced
     return newest.error();
-  if (*newest)
+  if (newest && *newest)
     now.checkpointed = std::move((*newest)->state);
   return now;
 }

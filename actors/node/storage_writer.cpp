@@ -206,8 +206,12 @@ struct storage_writer_state {
     flush();
     if (broken)
       return to_error(*broken);
-    if (const auto there = node->data->current(partition))
+    const auto there = node->data->current(partition);
+    if (there)
       return there->copy;
+    if (there.error().code !=
+        ec::unknown_partition) // it exists, and only its partition is affected
+      return to_error(there.error());
     fillings->abandon(partition);
     const auto copy = draw_copy_id();
     if (const auto half = node->data->abandon_filling(partition);

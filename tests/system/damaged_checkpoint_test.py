@@ -1,0 +1,75 @@
+#!/usr/bin/python3
+"""A checkpoint that cannot be read affects only its replica: a single node serves the rest, and a cluster replaces it."""
+import contextlib
+import struct
+import tempfile
+from pathlib import Path
+
+import plyvel  # type: ignore[import]
+
+from support.checks import must, say, until
+from support.local_cluster import LocalCluster
+from support.programs import CommandLine, parse_bin
+
+TOPICS = ("orders", "mails")
+MESSAGES = ["one", "two", "three"]
+
+
+def fill(waybill: CommandLine, replicas: int) -> int:
+    """@returns the id of the first topic"""
+    for topic in TOPICS:
+        waybill.call("topic", "create", topic, "--replicas", str(replicas))
+        waybill.call("publish", topic, lines=MESSAGES)
+    return int(waybill.objects("topic", "describe", TOPICS[0])[0]["id"])
+
+
+def flip_a_bit(directory: Path, topic: int) -> None:
+    """Of the checkpoint of partition 0. A second call repairs it."""
+    with contextlib.closing(plyvel.DB(str(directory / "state"), compression=None)) as state:
+        key = b"k" + struct.pack(">QI", topic, 0)
+        value = state.get(key)
+        must("the replica has a checkpoint", value)
+        state.put(key, value[:-1] + bytes([value[-1] ^ 1]), sync=True)
+
+
+def check_messages(waybill: CommandLine, topic: str) -> None:
+    found = waybill.call("consume", topic, "--group", "reader", "--max", str(len(MESSAGES))).splitlines()
+    must(f"{topic} has its messages", found == MESSAGES, found)
+
+
+def a_single_node_serves_its_other_partitions(cluster: LocalCluster) -> None:
+    topic = fill(cluster, 1)
+    cluster.act("stop", "1")
+    flip_a_bit(cluster.directory / "node-1", topic)
+    cluster.act("start", "1")
+    check_messages(cluster, TOPICS[1])
+    until("an alarm names the partition", lambda: "partition-offline" in cluster.try_call("alarms")[1])
+    cluster.act("stop", "1")
+    flip_a_bit(cluster.directory / "node-1", topic)
+    cluster.act("start", "1")
+    check_messages(cluster, TOPICS[0])
+
+
+def a_cluster_replaces_the_replica(cluster: LocalCluster) -> None:
+    topic = fill(cluster, 3)
+    cluster.await_in_sync()
+    cluster.act("stop", "1")
+    flip_a_bit(cluster.directory / "node-1", topic)
+    cluster.call("publish", TOPICS[0], lines=["four"])  # so that the replica is out of sync
+    cluster.act("start", "1")
+    cluster.await_in_sync()
+    check_messages(cluster, TOPICS[0])
+    until("the audit passes", lambda: cluster.audit()[0] == 0)
+
+
+def main() -> None:
+    binaries = parse_bin(__doc__)
+    for case, nodes in (a_single_node_serves_its_other_partitions, 1), (a_cluster_replaces_the_replica, 3):
+        say(case.__name__.replace("_", " "))
+        with tempfile.TemporaryDirectory(prefix="waybill-checkpoint-") as work, \
+                LocalCluster(binaries, Path(work), nodes) as cluster:
+            case(cluster)
+
+
+if __name__ == "__main__":
+    main()
