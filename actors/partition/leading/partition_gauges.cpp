@@ -196,8 +196,9 @@ void partition_gauges::warn(const std::string& group, message_offset endangered_
   auto& alarm = gauges.unread;
   const auto news = gauges.dropped.look(dropped);
   if (dropped > 0) {
-    const auto why = "the topic's retention has dropped " + std::to_string(dropped) +
-                     " messages that " + alarm.subject() + " had not read" +
+    const auto why = "the topic's retention or Kafka's DeleteRecords has dropped " +
+                     std::to_string(dropped) + " messages that " + alarm.subject() +
+                     " had not read" +
                      (unread > 0 ? ", and will soon drop " + std::to_string(unread) + " more" : "");
     if (news == dropped_watch::news::none)
       alarm.raise(why);
