@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from own_cluster import ROOT, run_each
+from own_cluster import ROOT, own_cluster, run_each
 from raw_client import batch
 from support import bare_amqp
 from support.bare_amqp import NO_TABLE, short
@@ -29,7 +29,7 @@ BOUND_MIB = int(re.findall(r"WAYBILLD_MEMORY_BYTES_MAX: (\d+)MiB", (ROOT / "comp
 BOUND = f"--memory.bytes-max={BOUND_MIB}MiB"
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")  # in the order of their numbers
 AMQP_PORT = free_port()
-NOT_ENOUGH_REPLICAS, STORAGE_ERROR = 19, 56
+REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, STORAGE_ERROR = 7, 19, 56
 
 
 def check_peak(node: KafkaNode, after: str) -> None:
@@ -178,6 +178,23 @@ def no_batch_overtakes_a_refused_one(binaries: Path) -> None:
         check_refusal_ends_the_connection(node, [1, 1, 1], [STORAGE_ERROR, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS])
 
 
+def the_wait_for_room_expires(binaries: Path) -> None:
+    """The first batch takes the only place, and waits for a replica that is paused."""
+    with own_cluster(binaries, 2, "--partitions.waiting-max=2", "--node.replica-lag=1m",
+                     "--coordinator.session-timeout=40s") as cluster:
+        cluster.start()
+        cluster.call("topic", "create", "narrow", "--replicas", "2", "--min-in-sync", "2", "--keep", "1h")
+        leader = cluster.leader("narrow")
+        follower = next(each for each in cluster.nodes if each is not leader)
+        follower.process.send_signal(signal.SIGSTOP)
+        frame = request_frame(PRODUCE, 7, timeout=8000, topics=one_partition("narrow", records=records_batch([b"x"])))
+        codes = [each.error for each in pipeline(leader.address, [frame] * 3)]
+        must("the waiting batches are refused", codes == [REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS], codes)
+        follower.process.send_signal(signal.SIGCONT)
+        found = pipeline(cluster.leader("narrow").address, [frame])
+        must("they are not stored later", [each.offset for each in found] == [1], found)
+
+
 def unread_responses_stop_no_other_consumer(binaries: Path) -> None:
     noise = random.Random(1)
     with kafka_node(binaries, BOUND) as node, contextlib.ExitStack() as cleanup:
@@ -242,9 +259,9 @@ def main() -> None:
     parser.add_argument("--bin", type=Path, required=True, help="the build's apps folder")
     parser.add_argument("--megabytes", type=int, default=10, help="what each producer of a burst sends")
     options = parser.parse_args()
-    run_each(options.bin, batches_wait_at_a_full_queue, no_batch_overtakes_a_refused_one, the_partitions_of_a_fetch_take_turns,
-             unread_responses_stop_no_other_consumer, a_full_pool_forgets_the_older_producers,
-             batches_count_at_their_unpacked_size)
+    run_each(options.bin, batches_wait_at_a_full_queue, no_batch_overtakes_a_refused_one, the_wait_for_room_expires,
+             the_partitions_of_a_fetch_take_turns, unread_responses_stop_no_other_consumer,
+             a_full_pool_forgets_the_older_producers, batches_count_at_their_unpacked_size)
     say("a burst keeps its order and the bound")
     a_burst_keeps_its_order_and_the_bound(options.bin, options.megabytes)
 
