@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""A node that reaches no other node gives up its groups and sends Kafka's clients away, until the network is back.
+"""A node in a minority that is cut off gives up its groups and sends its clients away, until the network is back.
 
 It needs root, and runs in a network namespace of its own.
 """
@@ -74,10 +74,22 @@ def check_sends_clients_away(node: ClusterNode, idle: WireClient, watcher: WireM
     must("it closes a connection that asks for Metadata", idle.is_closed())
 
 
-def clients_leave_a_node_that_is_cut_off(cluster: OwnCluster, topic: str, further_ports: list[int]) -> None:
-    cluster.call("topic", "create", topic, "--partitions", str(PARTITIONS), "--keep", "1h")
+def check_native_clients_go_on(cluster: OwnCluster, topic: str, ordered: list[ClusterNode]) -> None:
+    """They try the nodes in that order. Each node has led one partition."""
+    servers = ",".join(f"127.0.0.1:{each.port}" for each in ordered)
+    lines = [f"{number:03}" for number in range(100)]
+    cluster.call("--server", servers, "publish", topic, "--key-field", "1", lines=lines)
+    found = cluster.call("--server", servers, "consume", topic, "--group", "native", "--max", str(len(lines))).split()
+    must("a native consumer gets each message", sorted(found) == lines, found)
+
+
+def clients_leave_the_largest_minority(cluster: OwnCluster, topic: str, further_ports: list[int]) -> None:
+    size = len(cluster.nodes)
+    cluster.call("topic", "create", topic, "--partitions", str(PARTITIONS), "--replicas", str(size), "--keep", "1h")
+    cluster.call("topic", "create", f"{topic}-native", "--partitions", str(size), "--replicas", str(size))
     node = cluster.leader(topic)
-    others = [each for each in cluster.nodes if each is not node]
+    ordered = sorted(cluster.nodes, key=lambda each: each is not node)
+    minority, others = ordered[:size // 2], ordered[size // 2:]
     group, watched = group_on(node, f"{topic}-billing"), group_on(node, f"{topic}-watch")
     with Member(cluster.address, group, topic) as member, WireClient(node.address) as idle, \
             WireMember(node.address, watched, [topic]) as watcher, contextlib.ExitStack() as cleanup:
@@ -87,17 +99,19 @@ def clients_leave_a_node_that_is_cut_off(cluster: OwnCluster, topic: str, furthe
         idle.metadata(topic)
         traffic = Traffic(cluster.address, member)
         traffic.goes_on()
-        for other in others:
-            cut(node, other.peer_port)
-            cut(other, node.peer_port)
-        for port in further_ports:
-            cut(node, port)
+        for inside, other in itertools.product(minority, others):
+            cut(inside, other.peer_port)
+            cut(other, inside.peer_port)
+        for inside, port in itertools.product(minority, further_ports):
+            cut(inside, port)
         check_sends_clients_away(node, idle, watcher)
         for other in others:
-            until("another node takes the group", lambda: coordinator_of(other.address, watched) != node.address)
+            until("another node takes the group",
+                  lambda: coordinator_of(other.address, watched) in [each.address for each in others])
         until("it knows the member", lambda: (found := try_call(
             coordinator_of(others[0].address, watched), HEARTBEAT, 0, **watcher.identity)) and found.error == 0)
         traffic.goes_on()
+        check_native_clients_go_on(cluster, f"{topic}-native", ordered)
         cleanup.close()
         cluster.start()  # it waits until each node serves and lists all
         cluster.leader(topic)
@@ -114,14 +128,17 @@ def main() -> None:
     if INSIDE not in os.environ:
         os.execvpe("unshare", ["unshare", "--net", sys.executable, *sys.argv], {**os.environ, INSIDE: "1"})
     run("ip", "link", "set", "lo", "up")
-    with own_cluster(binaries, 3) as cluster:
-        for node in cluster.nodes:
-            mark_connections(node)
-        cluster.start()
-        say("a node loses its peers and ZooKeeper")
-        clients_leave_a_node_that_is_cut_off(cluster, "orders", [cluster.zookeeper.port])
-        say("a node loses only its peers")
-        clients_leave_a_node_that_is_cut_off(cluster, "mails", [])
+    for size in 3, 5:
+        with own_cluster(binaries, size) as cluster:
+            for node in cluster.nodes:
+                mark_connections(node)
+            cluster.start()
+            say(f"{size // 2} of {size} nodes lose the others and ZooKeeper")
+            clients_leave_the_largest_minority(cluster, "orders", [cluster.zookeeper.port])
+            if size == 3:
+                say("a node loses only its peers")
+                clients_leave_the_largest_minority(cluster, "mails", [])
+        run("iptables", "-F", "OUTPUT")
 
 
 if __name__ == "__main__":

@@ -249,7 +249,7 @@ topic_view::place own_copy::place() const {
     return {partition_leader_actor{}, why_, is_out_of_service_};
   return {partition_leader_actor{},
           {ec::unreachable, "node " + scope_.node->node +
-                                " cannot reach any other node of its cluster; try another node"}};
+                                " cannot reach most nodes of its cluster; try another node"}};
 }
 
 void own_copy::has_leader(const std::string& node) {

@@ -81,9 +81,10 @@ std::string peer_table::clients_of(const std::string& node) const {
 }
 
 bool peer_table::is_cut_off() const {
-  return listed_.size() > 1 && !news_.empty() && std::ranges::none_of(news_, [](const auto& each) {
-           return each.second.now == peer_state::up;
-         });
+  const auto unreached = std::ranges::count_if(listed_, [this](const auto& each) {
+    return each.first != scope_.node->node && !view_.is_up(each.first);
+  });
+  return !news_.empty() && unreached > std::ssize(reached());
 }
 
 node_list peer_table::list() const {

@@ -42,7 +42,7 @@ public:
   [[nodiscard]] std::vector<peer_news> reached() const;
   /// Where a node has clients connect; empty: not known.
   [[nodiscard]] std::string clients_of(const std::string& node) const;
-  /// Whether other nodes live, as far as is known, and this node reaches none of them.
+  /// Whether other nodes live, as far as is known, and this node is in a minority of them.
   [[nodiscard]] bool is_cut_off() const;
   [[nodiscard]] node_list list() const;
 

@@ -354,11 +354,19 @@ void follower_streams::ask_for_signs() {
       send(f, leader_.log().last(), {});
 }
 
+/// A member that is silent stops all commits, so a leader that gives up for it loses nothing.
 bool follower_streams::is_cut_off() const {
-  return std::ranges::all_of(places_, [this](const auto& each) {
-    return each.second.is_let_go ||
-           each.second.silent_for(leader_.time().steady()) > leader_.pace().session_timeout;
-  });
+  const auto& members = leader_.commits().recorded();
+  std::size_t reached = 1, silent_members = 0;
+  for (const auto& [node, f] : places_) {
+    if (f.is_let_go)
+      continue;
+    if (f.silent_for(leader_.time().steady()) <= leader_.pace().session_timeout)
+      ++reached;
+    else if (std::ranges::count(members, node_number(node), &replica_name::node) > 0)
+      ++silent_members;
+  }
+  return reached == 1 || silent_members >= reached;
 }
 
 const follower_place* follower_streams::find(const replica_name& name) const {

@@ -76,7 +76,7 @@ public:
   [[nodiscard]] const follower_place* needed_with_full_disk() const;
   /// Whether some replica that follows has a full disk, in the set or not.
   [[nodiscard]] bool has_full_disk() const;
-  /// Whether each follower has owed an answer for the session's time-out.
+  /// Whether all followers, or members that are half of the replicas, are silent for a session.
   [[nodiscard]] bool is_cut_off() const;
   /// When any follower has last answered.
   [[nodiscard]] milliseconds heard_at() const noexcept { return heard_at_; }

@@ -333,7 +333,7 @@ void leader::look_at_replicas() {
   if (has_others && !coordinator_.is_up() && followers_.is_cut_off())
     return step_down(
         {ec::not_leader,
-         "neither the coordinator nor a follower has responded within the session timeout"});
+         "neither the coordinator nor most replicas have responded within the session timeout"});
   if (has_others && (!coordinator_.is_up() || !followers_.can_commit()))
     look_at(time_.steady() + pace().look_interval);
   in_sync_.look_whether_replaced();
