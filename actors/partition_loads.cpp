@@ -15,6 +15,27 @@ failure behind_refused_batch() {
           "an earlier batch for this partition was refused; send both again, in order"};
 }
 
+bool longest_waiter::goes_before(milliseconds arrived, milliseconds now) const {
+  constexpr milliseconds lead_min{1'000}; // a strict order would leave room unused between polls
+  const std::lock_guard lock{guard_};
+  return now < expires_ && arrived - arrived_ >= lead_min;
+}
+
+void longest_waiter::enter(milliseconds arrived, milliseconds now) {
+  constexpr milliseconds duration{500};
+  const std::lock_guard lock{guard_};
+  if (now < expires_ && arrived > arrived_)
+    return;
+  arrived_ = arrived;
+  expires_ = now + duration;
+}
+
+void longest_waiter::leave(milliseconds arrived) {
+  const std::lock_guard lock{guard_};
+  if (arrived == arrived_)
+    expires_ = {};
+}
+
 std::shared_ptr<partition_loads> make_partition_loads() {
   return std::make_shared<partition_loads>();
 }

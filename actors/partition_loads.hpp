@@ -12,9 +12,27 @@
 
 namespace waybill {
 
+/// The batch that has waited longest for some room. Sessions poll, so without this a busy one would
+/// take all room as it is freed. Batches are known by their time of arrival.
+class longest_waiter {
+public:
+  /// Whether a much older batch waits.
+  [[nodiscard]] bool goes_before(milliseconds arrived, milliseconds now) const;
+  /// Holds for a moment, so the batch has to repeat it while it waits.
+  void enter(milliseconds arrived, milliseconds now);
+  void leave(milliseconds arrived);
+
+private:
+  mutable std::mutex guard_;
+  milliseconds arrived_{}, expires_{};
+};
+
 struct partition_load {
+  explicit partition_load(memory_account account) : memory{std::move(account)} {}
+
   const memory_account memory;
   std::atomic<std::uint64_t> tickets{0};
+  longest_waiter waiter;
 };
 
 /// Counts one batch until the leader has answered it.
@@ -50,6 +68,8 @@ public:
   /// The same one while somebody holds it.
   [[nodiscard]] std::shared_ptr<partition_load> of(partition_id partition,
                                                    const node_memory& memory);
+
+  longest_waiter storage_waiter, unpacking_waiter; ///< for the room that all partitions share
 
 private:
   std::mutex guard_;

@@ -41,12 +41,36 @@ std::optional<milliseconds> kafka_intake::retry_delay(milliseconds now) const {
 }
 
 /// Half of the leader's requests are left for commits and acks.
-ticket_ptr kafka_intake::reserve(const partition_state& at, const batch& next) const {
+ticket_ptr kafka_intake::reserve(const partition_state& at, const batch& next, milliseconds now,
+                                 memory_reservation& scratch) const {
+  const auto must_wait = [&](longest_waiter& waiter, const auto& lacks_room) {
+    if (!waiter.goes_before(next.arrived, now) && !lacks_room())
+      return false;
+    waiter.enter(next.arrived, now);
+    at.load->waiter.enter(next.arrived, now);
+    return true;
+  };
   memory_reservation memory{at.load->memory};
-  if (2 * at.load->tickets >= node_.bounds.partitions.waiting_max ||
-      node_.pending_bytes >= node_.bounds.storage.pending_bytes_max ||
-      !memory.try_resize(next.bytes.size()))
+  const auto is_partition_full = [&] {
+    return 2 * at.load->tickets >= node_.bounds.partitions.waiting_max ||
+           !memory.try_resize(next.bytes.size());
+  };
+  const auto is_storage_full = [this] {
+    return node_.pending_bytes >= node_.bounds.storage.pending_bytes_max;
+  };
+  // Its size is known only afterwards. The records and their conversion exist side by side.
+  const auto is_unpacking_full = [&] {
+    scratch.resize(2 * node_.bounds.net.batch_bytes_max);
+    return unpacking_.pool().used - scratch.bytes() >= unpacking_.pool().limit;
+  };
+  auto& shared = *node_.loads;
+  if (must_wait(at.load->waiter, is_partition_full) ||
+      must_wait(shared.storage_waiter, is_storage_full) ||
+      (kafka::has_compression(next.bytes.view()) &&
+       must_wait(shared.unpacking_waiter, is_unpacking_full)))
     return nullptr;
+  for (auto* const each : {&at.load->waiter, &shared.storage_waiter, &shared.unpacking_waiter})
+    each->leave(next.arrived);
   return std::make_shared<batch_ticket>(at.load, std::move(memory));
 }
 
@@ -56,14 +80,8 @@ auto kafka_intake::try_admit(const batch& next, milliseconds now) -> std::option
   if (!is_numbered && *at.is_halted)
     return admitted{next, behind_refused_batch()};
   const auto limits = limits_of_session(node_.bounds, kafka_producer);
-  auto ticket = reserve(at, next);
   memory_reservation scratch{unpacking_};
-  if (ticket && kafka::has_compression(next.bytes.view())) {
-    // Its size is known only afterwards. The records and their conversion exist side by side.
-    scratch.resize(2 * limits.batch_bytes_max);
-    if (unpacking_.pool().used - scratch.bytes() >= unpacking_.pool().limit)
-      ticket.reset();
-  }
+  auto ticket = reserve(at, next, now, scratch);
   if (!ticket) {
     if (now - next.arrived < next.options.wait_max)
       return std::nullopt;

@@ -45,7 +45,9 @@ private:
   };
 
   [[nodiscard]] std::optional<admitted> try_admit(const batch& next, milliseconds now);
-  [[nodiscard]] ticket_ptr reserve(const partition_state& at, const batch& next) const;
+  /// Null: the batch has to wait. @param scratch gets the memory for unpacking it
+  [[nodiscard]] ticket_ptr reserve(const partition_state& at, const batch& next, milliseconds now,
+                                   memory_reservation& scratch) const;
 
   node_context& node_;
   const topic_id topic_;

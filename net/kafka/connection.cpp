@@ -15,6 +15,9 @@ constexpr std::size_t opening_request_bytes_max = 16u << 10;
 constexpr std::size_t read_step_bytes = 256u << 10;
 constexpr auto read_step_timeout = 30 * kj::SECONDS;
 constexpr milliseconds memory_retry_interval{20}, memory_wait_max{60'000};
+/// No further Produce is read behind one that has waited this long. Bytes do not bound that wait,
+/// since compressed ones can mean any amount of work, and a batch that waits too long is refused.
+constexpr milliseconds pipelining_lag_max{500};
 /// Estimates of the memory that a parsed request takes.
 constexpr std::size_t memory_per_item = 512, memory_per_byte = 32;
 
@@ -165,7 +168,8 @@ bool connection::may_begin_next() {
   }
   return slots_.empty() ||
          (next_.kind() == api_kind::pipelined && slots_.back().kind() == api_kind::pipelined &&
-          slots_.size() < on().node().bounds().net.in_flight_max);
+          slots_.size() < on().node().bounds().net.in_flight_max &&
+          on().now() - slots_.front().dispatched_at < pipelining_lag_max);
 }
 
 /// All of a request is reserved before it is read, so half-read requests cannot block each other.
@@ -223,6 +227,7 @@ void connection::set_unblocked() {
 void connection::dispatch() {
   ++metrics_.requests;
   auto& request = slots_.emplace_back(std::exchange(next_, {}));
+  request.dispatched_at = on().now();
   const shared_bytes frame{std::exchange(frame_, {})};
   if (!request.header.info)
     return authenticate(request, frame.view());

@@ -29,6 +29,7 @@ private:
     response_body response{}; ///< with its header; no pieces: nothing is sent
     bool is_last = false;     ///< the connection closes after it
     frontend::task<> handler{};
+    milliseconds dispatched_at{};
 
     [[nodiscard]] api_kind kind() const {
       return header.info ? header.info->kind : api_kind::opening;

@@ -10,11 +10,12 @@ import select
 import signal
 import struct
 import subprocess
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from own_cluster import ROOT, own_cluster, run_each
+from own_cluster import ROOT, OwnCluster, own_cluster, run_each
 from raw_client import batch
 from support import bare_amqp
 from support.bare_amqp import NO_TABLE, short
@@ -178,8 +179,9 @@ def no_batch_overtakes_a_refused_one(binaries: Path) -> None:
         check_refusal_ends_the_connection(node, [1, 1, 1], [STORAGE_ERROR, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS])
 
 
-def the_wait_for_room_expires(binaries: Path) -> None:
-    """The first batch takes the only place, and waits for a replica that is paused."""
+@contextlib.contextmanager
+def with_a_paused_follower(binaries: Path) -> Iterator[tuple[OwnCluster, str, Callable[[], None]]]:
+    """The topic `narrow` has room for one batch, which cannot be committed. Gives its leader's address, and what resumes."""
     with own_cluster(binaries, 2, "--partitions.waiting-max=2", "--node.replica-lag=1m",
                      "--coordinator.session-timeout=40s") as cluster:
         cluster.start()
@@ -187,12 +189,31 @@ def the_wait_for_room_expires(binaries: Path) -> None:
         leader = cluster.leader("narrow")
         follower = next(each for each in cluster.nodes if each is not leader)
         follower.process.send_signal(signal.SIGSTOP)
-        frame = request_frame(PRODUCE, 7, timeout=8000, topics=one_partition("narrow", records=records_batch([b"x"])))
-        codes = [each.error for each in pipeline(leader.address, [frame] * 3)]
+        yield cluster, leader.address, lambda: follower.process.send_signal(signal.SIGCONT)
+
+
+def one_record(timeout_ms: int) -> bytes:
+    return request_frame(PRODUCE, 7, timeout=timeout_ms, topics=one_partition("narrow", records=records_batch([b"x"])))
+
+
+def the_wait_for_room_expires(binaries: Path) -> None:
+    with with_a_paused_follower(binaries) as (cluster, address, resume):
+        codes = [each.error for each in pipeline(address, [one_record(8000)] * 3)]
         must("the waiting batches are refused", codes == [REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS], codes)
-        follower.process.send_signal(signal.SIGCONT)
-        found = pipeline(cluster.leader("narrow").address, [frame])
+        resume()
+        found = pipeline(cluster.leader("narrow").address, [one_record(60_000)])
         must("they are not stored later", [each.offset for each in found] == [1], found)
+
+
+def nothing_is_read_behind_a_slow_batch(binaries: Path) -> None:
+    """So the time of the second batch does not run out."""
+    with with_a_paused_follower(binaries) as (_, address, resume), WireClient(address) as client:
+        for timeout_ms in 60_000, 3000:
+            client.sendall(one_record(timeout_ms))
+            must("no batch is answered", not select.select([client], [], [], 3)[0])
+        resume()
+        found = [client.receive(PRODUCE, 7).topics[0].partitions[0] for _ in range(2)]
+        must("both are stored", [(each.error, each.offset) for each in found] == [(0, 0), (0, 1)], found)
 
 
 def unread_responses_stop_no_other_consumer(binaries: Path) -> None:
@@ -260,7 +281,7 @@ def main() -> None:
     parser.add_argument("--megabytes", type=int, default=10, help="what each producer of a burst sends")
     options = parser.parse_args()
     run_each(options.bin, batches_wait_at_a_full_queue, no_batch_overtakes_a_refused_one, the_wait_for_room_expires,
-             the_partitions_of_a_fetch_take_turns, unread_responses_stop_no_other_consumer,
+             nothing_is_read_behind_a_slow_batch, the_partitions_of_a_fetch_take_turns, unread_responses_stop_no_other_consumer,
              a_full_pool_forgets_the_older_producers, batches_count_at_their_unpacked_size)
     say("a burst keeps its order and the bound")
     a_burst_keeps_its_order_and_the_bound(options.bin, options.megabytes)

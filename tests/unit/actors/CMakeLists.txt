@@ -5,6 +5,7 @@ waybill_test(partition_supervisor_test PROGRAM local_actor_tests
 waybill_test(delivery_pump_test PROGRAM local_actor_tests
   SOURCES delivery_pump_test.cpp LIBRARIES waybill_format CapnProto::capnp)
 waybill_test(lost_lists_test PROGRAM local_actor_tests SOURCES lost_lists_test.cpp)
+waybill_test(partition_loads_test PROGRAM local_actor_tests SOURCES partition_loads_test.cpp)
 waybill_test(cluster_picture_test PROGRAM local_actor_tests SOURCES cluster_picture_test.cpp)
 
 # Those that use replica_scene.hpp.
