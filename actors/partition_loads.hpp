@@ -7,10 +7,13 @@
 #include "storage/model/memory_pool.hpp"
 #include "storage/model/types.hpp"
 
+#include <chrono>
 #include <map>
 #include <mutex>
 
 namespace waybill {
+
+using std::chrono::milliseconds;
 
 /// The batch that has waited longest for some room. Sessions poll, so without this a busy one would
 /// take all room as it is freed. Batches are known by their time of arrival.
