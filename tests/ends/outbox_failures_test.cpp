@@ -280,6 +280,7 @@ TEST_CASE("a batch of a copy with the same home is not taken for the original's"
   outbox till{depot, s.db, s.options()};
   REQUIRE(comes_true([&] { return !till.state().alarms.empty() || till.state().waiting == 0; }));
   CHECK(till.state().waiting == 1);
+  CHECK(s.hears("+outbox-restored")); // the callback runs after the state shows the alarm
   CHECK(s.alarms() == texts{"+outbox-restored"});
   CHECK(s.arrived() == texts{"before", "copy"});
 }
