@@ -28,7 +28,8 @@ struct lone_copy final : disk_host, record_host, copy_host {
     host_answer<seen_record> then;
   };
 
-  explicit lone_copy(const seen_record& at_start) {
+  explicit lone_copy(const seen_record& at_start, durability confirms = durability::replicated)
+      : keeper{{orders, "orders", 2, confirms}, view, {*this, *this, *this}} {
     REQUIRE(disk.begin_copy(orders, here.copy));
     for (const auto& each : {second, third})
       view.hear({each.node, each.process, peer_state::up}, {});
@@ -67,9 +68,9 @@ struct lone_copy final : disk_host, record_host, copy_host {
   void write_letters(letter_changes) override { FAIL(); }
   void rewind_letters() override { FAIL(); }
   [[nodiscard]] bool is_full() const override { return false; }
-  void list_lost(lost_tail) override { FAIL(); }
+  void list_lost(lost_tail) override { ++lists; }
   void begin_copy(host_answer<copy_id> then) override { copy_begun = then; }
-  void end_copy(host_answer<void>) override { FAIL(); }
+  void end_copy(host_answer<void>) override { REQUIRE(std::exchange(is_end_due, false)); }
 
   [[nodiscard]] bool is_up() const override { return true; }
   void read(host_answer<seen_record> then) override { questions.push_back({std::nullopt, then}); }
@@ -105,7 +106,7 @@ struct lone_copy final : disk_host, record_host, copy_host {
   bool has_leader = true;
   model_store disk;
   cluster_view view{here.node, here.process, true, {}, {}};
-  copy_keeper keeper{{orders, "orders", 2}, view, {*this, *this, *this}};
+  copy_keeper keeper;
   std::deque<question> questions;
   std::vector<std::pair<std::string, host_answer<replica_end>>> ends;
   host_answer<copy_id> copy_begun;
@@ -115,6 +116,8 @@ struct lone_copy final : disk_host, record_host, copy_host {
   int leaders = 0;
   log_position required; ///< of the last leader's log
   bool is_forced = false;
+  bool is_end_due = false;
+  int lists = 0; ///< of lost messages
 };
 
 TEST_CASE("a claim is never written over a newer record than the one that it was made from",
@@ -252,6 +255,33 @@ TEST_CASE("a damaged follower is given up, also if it last read the record befor
   t.keeper.follows(second.node, epoch{10});
   t.keeper.follower_ended({ec::damaged, "a table is cut"}, t.now);
   CHECK(t.troubles == std::vector{copy_trouble::given_up});
+}
+
+TEST_CASE("a damaged replica lists its tail as lost only if it may have been confirmed", "[copy]") {
+  const auto confirms = GENERATE(durability::replicated, durability::local);
+  const auto forced = GENERATE(epoch{}, epoch{10}, epoch{11});
+  const bool is_checkpointed = GENERATE(false, true);
+  lone_copy t{led_by_second(), confirms};
+  entry tail;
+  tail.partition = orders;
+  tail.index = log_index{1};
+  tail.written = epoch{10};
+  REQUIRE(t.disk.write({{tail}, {}, {}}));
+  if (is_checkpointed) {
+    checkpoint committed;
+    committed.state.at = position_of(tail);
+    REQUIRE(t.disk.write_checkpoints(std::vector{std::pair{orders, committed}}));
+  }
+  REQUIRE(t.keeper.called({epoch{10}, {}}, t.now));
+  t.keeper.follows(second.node, epoch{10});
+  t.keeper.follower_ended({ec::damaged, "a segment is truncated"}, t.now);
+
+  t.is_end_due = true;
+  const epoch_begin over_the_tail{epoch{11}, tail.index, {}};
+  CHECK_FALSE(t.keeper.called({epoch{11}, forced, true, {over_the_tail}}, t.now));
+  CHECK_FALSE(t.is_end_due);
+  const bool may_be_lost = confirms == durability::local || forced == epoch{11} || is_checkpointed;
+  CHECK(t.lists == (may_be_lost ? 1 : 0));
 }
 
 TEST_CASE("a copy that is given up during its claim does not lead", "[copy]") {

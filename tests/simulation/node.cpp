@@ -147,6 +147,7 @@ void node::tell(copy_trouble trouble, const failure& why) {
   if (trouble == copy_trouble::given_up) {
     scene_.seen.saw("copy given up");
     scene_.eyes.gives_up(at_);
+    disk_.mark_given_up();
   }
 }
 

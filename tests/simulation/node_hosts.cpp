@@ -200,7 +200,10 @@ void node_disk::begin_copy(host_answer<copy_id> then) {
 
 void node_disk::end_copy(host_answer<void> then) {
   const bool has_listed = std::exchange(has_listed_, false);
-  if (!has_listed) { // else it was given up, and the witness has seen that
+  if (std::exchange(is_given_up_, false)) {
+    scene_.seen.saw("damaged replica with nothing to list", !has_listed);
+    scene_.eyes.lists_lost(at_, {}, has_listed);
+  } else {
     scene_.seen.saw("copy ended by a move");
     scene_.eyes.gives_up(at_);
     scene_.eyes.drops(at_, {}, false);

@@ -67,6 +67,8 @@ public:
   void begin_copy(host_answer<copy_id> then) override;
   void end_copy(host_answer<void> then) override;
 
+  /// The replica is to be replaced, and the witness has seen that.
+  void mark_given_up() { is_given_up_ = true; }
   /// Reads those of the dead letters that are there, behind all writes that were handed over.
   void read_letters(const std::string& group, std::vector<message_offset> offsets,
                     answer_to<letter_list> then);
@@ -79,6 +81,7 @@ private:
   host& at_;
   const lifetime& asker_;
   bool has_listed_ = false; ///< lost messages, since the last write
+  bool is_given_up_ = false;
 };
 
 class record_line : public record_host {

@@ -84,6 +84,7 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "copy filled from a checkpoint",
                         "copy filled from a checkpoint amid troubles",
                         "copy given up",
+                        "damaged replica with nothing to list",
                         "dead letter",
                         "dead letter damaged",
                         "dead letter sent back",

@@ -144,16 +144,19 @@ void witness::gives_up(const host& at) const {
 /// A replica that is no member may drop what others have committed: it does not count.
 void witness::drops(const host& at, log_index after, bool has_listed) const {
   const auto copy = at.disk->copy_of(scene_.partition);
-  const auto holds = [&](const log_position& each) {
-    return copy && each.index > after && at.disk->holds(scene_.partition, *copy, each);
-  };
   const bool is_member = copy && contains(scene_.record.in_sync, {at.number, *copy});
-  demand(!is_member || after.value >= log_.size() || !holds(log_[after.value]),
+  demand(!is_member || after.value >= log_.size() ||
+             !at.disk->holds(scene_.partition, *copy, log_[after.value]),
          "a member drops what is committed");
+  lists_lost(at, after, has_listed);
+}
+
+void witness::lists_lost(const host& at, log_index after, bool has_listed) const {
+  const auto copy = at.disk->copy_of(scene_.partition);
   demand(has_listed || given_up_.empty() || given_up_.front().index <= after ||
              !at.disk->entry_at(scene_.partition, given_up_.front().index) ||
-             !*at.disk->entry_at(scene_.partition, given_up_.front().index) ||
-             !holds(given_up_.front()),
+             !*at.disk->entry_at(scene_.partition, given_up_.front().index) || !copy ||
+             !at.disk->holds(scene_.partition, *copy, given_up_.front()),
          "what a leader by force has given up is dropped, and not listed as lost");
 }
 

@@ -40,6 +40,8 @@ public:
   /// The node's copy drops its log behind this index.
   /// @param has_listed it has listed the messages there as lost
   void drops(const host& at, log_index after, bool has_listed) const;
+  /// The part of `drops` that holds for a damaged replica too.
+  void lists_lost(const host& at, log_index after, bool has_listed) const;
   /// A person has made this node the leader. Entries that its log lacks are given up.
   void forced(const host& at);
   /// A replica has applied an entry: its books balance, and are those of all who were there.

@@ -15,7 +15,7 @@ own_copy::own_copy(partition_supervisor_state& all, known_topic_state& topic, st
     : all_{all}, scope_{all.scope}, topic_{topic}, id_{topic.record.id, number},
       gate_{*scope_.self}, disk_(scope_.self, *scope_.node, id_, scope_.writer),
       record_(scope_.self, *scope_.node, id_, &scope_.elections()),
-      keeper_({id_, topic.name, topic.record.min_in_sync}, all.peers.view(),
+      keeper_({id_, topic.name, topic.record.min_in_sync, topic.record.confirms}, all.peers.view(),
               {disk_, record_, *this}) {}
 
 own_copy::~own_copy() {

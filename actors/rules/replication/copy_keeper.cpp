@@ -1,6 +1,7 @@
 // A copy's beginning, its roles, and its ends.
 #include "actors/rules/replication/copy_keeper.hpp"
 
+#include "actors/rules/books/receipts.hpp"
 #include "actors/rules/replication/follow_call.hpp"
 #include "actors/rules/replication/lost_record.hpp"
 #include "storage/model/assert.hpp"
@@ -139,7 +140,10 @@ void copy_keeper::force(answer_to<forced_leader> answer, const moment& now) {
   const bool is_short = is_given_up_ && here && !here->damage &&
                         here->last.index < claimant_->record().committed.index;
   if (is_given_up_ && !is_short) {
-    replace_given_up({}); // no leader will ask for this copy any more
+    if (!follows_) { // no leader will ask for this copy any more
+      list_lost({});
+      replace_given_up();
+    }
     // The code is one that no client repeats: a person must decide.
     return answer(failure{ec::not_allowed,
                           node + "'s replica of " + subject() +
@@ -293,8 +297,13 @@ void copy_keeper::take_back(copy_id name) {
 
 /// The copy has lost something, or it holds what a leader by force did without.
 void copy_keeper::begin_anew(const follow_wish& wish) {
-  if (is_given_up_)
-    return replace_given_up(wish.written);
+  if (is_given_up_) {
+    if (follows_)
+      return; // no write of the follower may come after the end; the leader calls again
+    if (may_hold_confirmed(wish))
+      list_lost(wish.written);
+    return replace_given_up();
+  }
   coordinator_.read(time_.on_answer(
       [this, meant = name_, leading = wish.leading](const result<seen_record>& found) {
         // A late answer says nothing of the copy that has taken this one's place meanwhile.
@@ -308,13 +317,23 @@ void copy_keeper::begin_anew(const follow_wish& wish) {
       }));
 }
 
+/// Whether a producer may have a receipt for an entry that is here and not in the leader's log. An
+/// elected leader has all that was committed: what it lacks of a former leader's tail is no loss.
+bool copy_keeper::may_hold_confirmed(const follow_wish& request) const {
+  const auto here = on_disk();
+  return !here || terms_.confirms == durability::local || here->last.written < request.forced ||
+         (here->checkpointed && !is_in_log(request.written, here->checkpointed->at));
+}
+
 /// @param written the epochs of the new log: messages that are not in it are listed as lost. Empty:
 /// the new log has nothing
-void copy_keeper::replace_given_up(const std::vector<epoch_begin>& written) {
-  if (follows_)
-    return; // no write of the follower may come after the end; the leader calls again
-  is_given_up_ = false;
+void copy_keeper::list_lost(const std::vector<epoch_begin>& written) {
   disk_.list_lost({terms_.partition, terms_.topic, log_index{1}, written});
+}
+
+/// @pre no follower lives
+void copy_keeper::replace_given_up() {
+  is_given_up_ = false;
   disk_.end_copy(time_.on_answer([this](const result<void>& ended) {
     if (ended && claimant_)
       ask_for_copy();

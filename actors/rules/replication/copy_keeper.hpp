@@ -17,6 +17,7 @@ struct copy_terms {
   partition_id partition;
   std::string topic; ///< for people
   std::uint32_t min_in_sync = 1;
+  durability confirms = durability::replicated;
 };
 
 class copy_keeper {
@@ -98,7 +99,9 @@ private:
   /// A copy that was given up leads by force.
   void take_back(copy_id name);
   void begin_anew(const follow_wish& wish);
-  void replace_given_up(const std::vector<epoch_begin>& written);
+  [[nodiscard]] bool may_hold_confirmed(const follow_wish& request) const;
+  void list_lost(const std::vector<epoch_begin>& written);
+  void replace_given_up();
 
   copy_terms terms_;
   const cluster_view& view_;
