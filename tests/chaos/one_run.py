@@ -20,7 +20,7 @@ from findings import Findings
 from load import Load, Progress
 from network import Loopback, Namespaces
 from scene import Scene
-from stalls import dead_ends, stalls
+from stalls import dead_ends, draining_seconds, stalls
 from support.checks import say
 from support.inputs import real_input
 
@@ -180,7 +180,8 @@ class Run:
                   for each in self.scene.events]
         silences = []
         if self.finished:  # afterwards producers come to their end
-            silences = stalls(events, confirmed, PARTITIONS, self.finished - origin)
+            draining = draining_seconds({each["second"]: each["acked"] for each in found["seconds"]}, found["waits"])
+            silences = stalls(events, confirmed, PARTITIONS, self.finished - origin, draining)
         if self.finished and self.healed:
             silences += dead_ends(confirmed, PARTITIONS, self.healed - origin, self.finished - origin)
         for words, second in silences:

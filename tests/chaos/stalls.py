@@ -15,8 +15,16 @@ def suffering(events, second):
     return {who for each in events if each["begin"] < second + 1 and each["end"] > since for who in each["whom"]}
 
 
-def stalls(events, confirmed, partitions, end):
-    """`confirmed`: how many messages were, by second and partition; up to `end` there were always some to confirm.
+def draining_seconds(acked: dict[int, int], waits: list[list[float]]) -> set[int]:
+    """@returns the seconds in which acks were answered and no message waited for its confirm: the load's producers
+    pause while its consumers work off a backlog. `waits`: pairs of the time sent and the duration"""
+    waiting = {second for sent, duration in waits for second in range(int(sent), int(sent + duration) + 1)}
+    return {second for second, count in acked.items() if count} - waiting
+
+
+def stalls(events, confirmed, partitions, end, draining=frozenset()):
+    """`confirmed`: how many messages were, by second and partition; up to `end` there were always some to confirm,
+    except in the seconds `draining`.
     @returns a pair of a sentence and a second for each time that was too long"""
     victims = [suffering(events, second) for second in range(int(end))]
     refusing = [each for each in events if each.get("fault") == "full-disk"]  # that fault has a deadline of its own
@@ -24,7 +32,7 @@ def stalls(events, confirmed, partitions, end):
     for partition in range(partitions):
         silent = []  # seconds
         for second, suffer in enumerate(victims):
-            if confirmed.get((second, partition)) or len(suffer) > 1 or suffering(refusing, second):
+            if confirmed.get((second, partition)) or second in draining or len(suffer) > 1 or suffering(refusing, second):
                 silent = []
                 continue
             silent.append(second)

@@ -56,6 +56,14 @@ class Stalls(unittest.TestCase):
         self.assertEqual(len(found), 1)
         self.assertIn("from second 40 on nothing was confirmed for 20 s in partition 1,", found[0])
 
+    def test_producers_that_wait_for_consumers_are_no_stall(self) -> None:
+        def found(acked: dict[int, int], waits: list[list[float]]) -> int:
+            return len(stalls.stalls([], busy((0, 10), (50, END)), 1, END, stalls.draining_seconds(acked, waits)))
+        acks = dict.fromkeys(range(10, 50), 100)
+        self.assertEqual(found(acks, []), 0)
+        self.assertEqual(found(acks, [[9.9, 40.2]]), 1, "a message waited for its confirm")
+        self.assertEqual(found(dict.fromkeys(acks, 0), []), 1, "the consumers got nothing either")
+
     def test_a_partition_that_never_works_again_is_found(self):
         confirmed = busy((0, END)) | busy((0, 80), partition=1)
         self.assertIn("in partition 1", dead_ends(confirmed, 2, 80.5, END)[0][0])
