@@ -38,7 +38,12 @@ def act_on_nodes(cluster: LocalCluster, what: str, nodes: Iterable[str]) -> None
 
 
 def crash(cluster: LocalCluster, *processes: str) -> None:
-    """They stay down: after `kill` alone the cluster would start them again."""
+    """They stay down: after `kill` alone the cluster would start them again. ZooKeeper goes first, or the last node
+    alive could win an election, which a backup taken before does not have."""
+    if ZOOKEEPER in processes and len(processes) > 1:
+        crash(cluster, ZOOKEEPER)
+        crash(cluster, *(name for name in processes if name != ZOOKEEPER))
+        return
     act_on_nodes(cluster, "kill", processes)
     for name in processes:
         cluster.try_call("cluster", "stop", name, "--dir", cluster.directory)  # fails if it reports the kill
@@ -102,10 +107,14 @@ def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: LocalCluster, a
     must("one node alone confirms nothing", not succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
     until("an alarm says so", lambda: "amqp-routes-lost" in cluster.try_call("alarms")[1])
     act_on_nodes(cluster, "start", "12")
-    for address in addresses.values():
+
+    def check_refusals(address: str) -> None:
         until("the exchanges are back", lambda: succeeds(address, lambda c: c.exchange_declare("events", passive=True)))
         must("a publish is refused", not succeeds(address, lambda c: c.basic_publish("", "early", "x")))
         must("a declaration is refused", not succeeds(address, lambda c: c.queue_declare("early")))
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:  # each refusal takes amqp.confirm-timeout
+        list(pool.map(check_refusals, addresses.values()))
     cluster.call("cluster", "adopt", "--yes")
     cluster.await_in_sync()
     with connect(addresses["3"]) as connection:
