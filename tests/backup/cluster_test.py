@@ -15,13 +15,12 @@ sys.dont_write_bytecode = True
 from archives import bases_of, following, has_alarm, must_hold, publish, read_again, verdicts, verify  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import LocalCluster  # noqa: E402
-from zookeeper_records import ZooKeeperRecords  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 
 
-def a_replaced_leader_proves_nothing(cluster: LocalCluster, work: Path) -> None:
+def a_replaced_leader_proves_nothing(cluster: Cluster, work: Path) -> None:
     """An idle leader does not read its record, so it is in the state of one that has missed an election."""
-    records = ZooKeeperRecords(cluster)
+    records = cluster.zookeeper
 
     def move_epoch(topic: str, by: int) -> None:
         key = f"partitions/{json.loads(records.get(f'topics/{topic}'))['id']}/0"
@@ -49,7 +48,7 @@ def a_replaced_leader_proves_nothing(cluster: LocalCluster, work: Path) -> None:
 def main() -> None:
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-backup-") as directory, \
-            LocalCluster(binaries, Path(directory)) as cluster:
+            Cluster(binaries, Path(directory)) as cluster:
         work = Path(directory)
         a_replaced_leader_proves_nothing(cluster, work)
         archive = work / "archive"
@@ -63,15 +62,15 @@ def main() -> None:
         with following(cluster, archive, "--every", "200ms", "--name", "site"):
             kept = publish(cluster, "risky", 5_000, work / "kept", size=1_000)
             until("it has the first messages", lambda: verdicts(cluster, archive, kept) == {"in-backup"})
-            cluster.act("stop", first)
+            cluster.stop(first)
             until("the other replica leads alone", lambda: cluster.partitions()["risky", 0]["in_sync"] == [second])
             lost = publish(cluster, "risky", 10, work / "lost")
             until("it follows the new leader", lambda: verdicts(cluster, archive, lost) == {"in-backup"})
         must("a failover needs no new base", len(bases_of(archive)) == 1)
         say("a failover changes nothing")
 
-        cluster.act("stop", second)
-        cluster.act("start", first)
+        cluster.stop(second)
+        cluster.start(first)
         until("nobody leads", lambda: cluster.partitions()["risky", 0]["state"] == "offline")
         status, said = cluster.try_call("--timeout", "2s", "backup", "run", archive, "--name", "site")
         must("the partition is named", status == 1 and "risky/0 has no leader" in said, said)

@@ -3,26 +3,26 @@ import json
 import pathlib
 import subprocess
 
-from cluster import Cluster, Process
+from supervised import SupervisedCluster
 from support.checks import say
+from support.processes import Process
 from support.programs import CommandLine, Node, free_port
 
 
 class Backup:
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: SupervisedCluster) -> None:
         self.cluster = cluster
         self.archive = cluster.work / "archive"
         self.process = Process("backup", cluster.command("backup", "run", str(self.archive), "--follow"),
                                cluster.work / "backup.log", cluster.work)
-        self.process.start()
+        self.process.launch()
 
     def kill(self) -> None:
-        if not self.process.has_ended():
-            self.process.kill()
+        self.process.kill_if_alive()
 
     def finish(self) -> list[str]:
         """Kills it, and lets one more run read the rest. @returns what is wrong"""
-        wrong = [f"the backup ended by itself: see {self.process.log}"] if self.process.has_ended() else []
+        wrong = [f"the backup ended by itself: see {self.process.log}"] if not self.process.is_running() else []
         self.kill()
         status, said = self.cluster.waybill("backup", "run", str(self.archive), patience="60s")
         return wrong + ([f"the last backup has failed: {said}"] if status != 0 else [])
@@ -30,7 +30,7 @@ class Backup:
     def restore(self, receipts: pathlib.Path) -> list[str]:
         """Every receipt must be valid in the archive, and on a node that serves the restored directory.
         @returns what is wrong"""
-        work, waybill = self.cluster.work, self.cluster.programs.waybill
+        work, waybill = self.cluster.work, self.cluster.program
         for words in (["backup", "verify", str(self.archive), "--receipts", str(receipts)],
                       ["restore", str(self.archive), "--into", str(work / "restored"), "--json"]):
             done = subprocess.run([waybill, *words], capture_output=True, text=True)

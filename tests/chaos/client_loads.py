@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 from client_record import WAYS, Verdict, judge
-from cluster import USER, Cluster
+from supervised import USER, SupervisedCluster
 
 QUEUE = "chaos-amqp"
 ROUTED_QUEUES = ["chaos-fanout", "chaos-bound"]
@@ -20,7 +20,7 @@ SETTLE_PATIENCE = 120  # seconds once all is healed; longer than the lease of a 
 class ClientLoad:
     """Until `finish`. `way` is a key of WAYS, and names the files."""
 
-    def __init__(self, way: str, cluster: Cluster, program: str, arguments: list[str], topics: list[str]) -> None:
+    def __init__(self, way: str, cluster: SupervisedCluster, program: str, arguments: list[str], topics: list[str]) -> None:
         self.way = way
         self.topics = topics
         self.record = cluster.work / f"{way}.txt"
@@ -60,21 +60,21 @@ class ClientLoad:
         return judge(self.record.read_text(), self.way, is_whole=self.is_whole)
 
 
-def start_amqp(cluster: Cluster) -> list[ClientLoad]:
-    shared = ["--servers", ",".join(map(cluster.amqp_at, cluster.nodes)), *(["--user", USER] if cluster.closed else [])]
+def start_amqp(cluster: SupervisedCluster) -> list[ClientLoad]:
+    shared = ["--servers", ",".join(cluster.addresses("amqp").values()), *(["--user", USER] if cluster.closed else [])]
     return [ClientLoad(way, cluster, program, [*shared, "--queue", *queues], queues)
             for way, program, queues in (("amqp", "amqp_clients.py", [QUEUE]), ("routed", "routed_clients.py", ROUTED_QUEUES))]
 
 
-def start_http(cluster: Cluster) -> ClientLoad:
+def start_http(cluster: SupervisedCluster) -> ClientLoad:
     cluster.create_topic(HTTP_TOPIC, 2)
     cluster.create_group(HTTP_TOPIC, HTTP_GROUP)
-    arguments = ["--servers", ",".join(map(cluster.http_at, cluster.nodes)), "--topic", HTTP_TOPIC, "--group", HTTP_GROUP]
+    arguments = ["--servers", ",".join(cluster.addresses("http").values()), "--topic", HTTP_TOPIC, "--group", HTTP_GROUP]
     return ClientLoad("http", cluster, "http_clients.py", arguments, [HTTP_TOPIC])
 
 
-def start_kafka(cluster: Cluster) -> ClientLoad:
+def start_kafka(cluster: SupervisedCluster) -> ClientLoad:
     cluster.create_topic(KAFKA_TOPIC, KAFKA_PARTITIONS)
-    arguments = ["--servers", ",".join(map(cluster.kafka_at, cluster.nodes)), "--topic", KAFKA_TOPIC,
+    arguments = ["--servers", ",".join(cluster.addresses("kafka").values()), "--topic", KAFKA_TOPIC,
                  "--partitions", str(KAFKA_PARTITIONS), "--user", USER]
     return ClientLoad("kafka", cluster, "kafka_clients.py", arguments, [KAFKA_TOPIC])

@@ -9,12 +9,12 @@ import pathlib
 import resource
 import shutil
 import signal
-import subprocess
 import time
 import typing
 
-from cluster import ZOOKEEPER
 from full_disk import SmallDisks
+from supervised import ending
+from support.zookeeper import ZOOKEEPER
 from unsynced import forget_unsynced
 
 ALL = "all"  # nodes
@@ -25,16 +25,17 @@ LEAVE_PATIENCE = 20  # seconds until a node that is gone must have left every in
 
 def start_again(scene, process, fault):
     """@returns what became of it meanwhile"""
-    ended = process.ending() if process.has_ended() else ""
+    ended = ending(process) if not process.is_running() else ""
     if ended:
         scene.cluster.findings.note_now(f"{ended}, during {fault}")
-        process.start()
+        scene.cluster.hurts.pop(process, None)
+        process.launch()
     process.wanted = True
     return ended
 
 
 def await_all_in_sync(scene, when):
-    missing = scene.cluster.await_in_sync(scene.topic, IN_SYNC_PATIENCE)
+    missing = scene.cluster.await_replicas(scene.topic, IN_SYNC_PATIENCE)
     if missing:
         scene.cluster.findings.wrong_now(f"not all replicas were in sync {IN_SYNC_PATIENCE} s {when}: "
                                          f"{'; '.join(missing)}")
@@ -47,7 +48,7 @@ def kill(scene, nodes, line):
         scene.cluster.processes[node].kill()
     time.sleep(line.seconds)
     for node in nodes:
-        scene.cluster.processes[node].start()
+        scene.cluster.processes[node].launch()
 
 
 def pause(scene, nodes, line):
@@ -64,9 +65,8 @@ def wipe(scene, nodes, _line):
     if not await_all_in_sync(scene, "after the faults before a wipe"):
         return "left out"
     for node in nodes:
-        scene.cluster.processes[node].kill()
-        shutil.rmtree(scene.cluster.data(node))
-        scene.cluster.processes[node].start()
+        scene.cluster.wipe(node)
+        scene.cluster.processes[node].launch()
     await_all_in_sync(scene, f"after the disk of {' and '.join(nodes)} was wiped")
     return ""
 
@@ -92,7 +92,7 @@ def lying_sync(scene, nodes, line):
         if still := scene.cluster.await_left_sync(scene.topic, node, LEAVE_PATIENCE):
             scene.cluster.findings.wrong_now(f"node {node} still counts as in sync {LEAVE_PATIENCE} s after its end, "
                                              f"in partitions {still}")
-        process.start()
+        process.launch()
     await_all_in_sync(scene, f"after the disk of {' and '.join(nodes)} had lied")
     return ""
 
@@ -113,7 +113,7 @@ def cut_table(scene, nodes, _line):
         longest = max(held, key=lambda segment: held[segment] if segment.exists() else 0)
         with contextlib.suppress(FileNotFoundError):  # it was dropped just now
             os.truncate(longest, held[longest] // 2)
-        scene.cluster.processes[node].start()
+        scene.cluster.processes[node].launch()
     if await_all_in_sync(scene, f"after a segment of {' and '.join(nodes)} was cut"):
         scene.cluster.waybill("audit", "--deep", patience="60s")  # reads all of it, the access log too
         await_all_in_sync(scene, f"after an audit had found what was cut of {' and '.join(nodes)}")
@@ -127,13 +127,13 @@ def failing_sync(scene, nodes, _line):
         process.wanted = False
         scene.cluster.have_syncs(node, 0, errno.EIO)
         deadline = time.monotonic() + 20
-        while not process.has_ended() and time.monotonic() < deadline:
+        while process.is_running() and time.monotonic() < deadline:
             time.sleep(0.05)
-        if not process.has_ended():
+        if process.is_running():
             scene.cluster.findings.wrong_now(f"node {node} runs on although its fdatasync fails")
             process.kill()
         scene.cluster.have_syncs(node, 0, 0)
-        process.start()
+        process.launch()
 
 
 def power_cut(scene, nodes, line):
@@ -154,7 +154,7 @@ def power_cut(scene, nodes, line):
         scene.cluster.have_syncs(node, 0, 0)
     time.sleep(line.seconds)
     for node in nodes:
-        scene.cluster.processes[node].start()
+        scene.cluster.processes[node].launch()
     await_all_in_sync(scene, "after the power had failed everywhere")
 
 
@@ -184,14 +184,14 @@ def limited(scene, nodes, line, kind, limit_of, meanwhile=lambda node: None):
         usual = resource.prlimit(process.process.pid, kind)
         resource.prlimit(process.process.pid, kind, (limit_of(process.process.pid), usual[1]))
     end = time.monotonic() + line.seconds
-    while time.monotonic() < end and not all(process.has_ended() for process in processes):
+    while time.monotonic() < end and any(process.is_running() for process in processes):
         for node in nodes:
             meanwhile(node)
         time.sleep(0.2)
     for process in processes:
         with contextlib.suppress(ProcessLookupError):
             resource.prlimit(process.process.pid, kind, usual)
-        process.hurt(line.fault)
+        scene.cluster.hurt(process, line.fault)
     return ", ".join(filter(None, (start_again(scene, process, line.fault) for process in processes)))
 
 
@@ -223,10 +223,10 @@ def few_files(scene, nodes, line):
 def stop(scene, _nodes, line):
     """ended cleanly, and started again after a while"""
     process = scene.cluster.processes[ZOOKEEPER]
-    process.end()
+    process.terminate()
     process.await_end()
     time.sleep(line.seconds)
-    process.start()
+    process.launch()
 
 
 def replace_records(scene, seconds, backup, what):
@@ -237,13 +237,11 @@ def replace_records(scene, seconds, backup, what):
     kept = scene.cluster.backed_up.get(backup, {})
     before = {partition: epoch for partition, epoch in scene.cluster.epochs(scene.topic).items() if kept.get(partition) != epoch}
     process = scene.cluster.processes[ZOOKEEPER]
-    process.end()
+    process.terminate()
     process.await_end()
-    shutil.rmtree(process.directory / "data")
-    if backup:
-        subprocess.run(["cp", "-a", process.directory / backup, process.directory / "data"], check=True)
+    process.replace_data(backup)
     time.sleep(seconds)
-    process.start()
+    process.launch()
     if without := scene.cluster.await_zookeeper(IN_SYNC_PATIENCE):
         scene.cluster.findings.wrong_now(f"{IN_SYNC_PATIENCE} s after ZooKeeper had come back {what}, nodes {without} had "
                                          "no session")

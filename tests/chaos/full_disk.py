@@ -7,7 +7,7 @@ import subprocess
 import time
 import uuid
 
-from cluster import DISK_FREE_MIN, Cluster
+from supervised import DISK_FREE_MIN, SupervisedCluster
 
 TOPIC = "chaos-backlog"
 GROUP = "drain"
@@ -31,7 +31,7 @@ def bytes_below(directory: pathlib.Path) -> int:
 class SmallDisks:
     """Within `with`, the disks of these nodes have little more room than they use."""
 
-    def __init__(self, cluster: Cluster, nodes: list[str]) -> None:
+    def __init__(self, cluster: SupervisedCluster, nodes: list[str]) -> None:
         self.cluster = cluster
         self.sizes = {node: bytes_below(cluster.data(node)) + DISK_FREE_MIN + ROOM for node in nodes}
         self.confirmed: set[str] = set()

@@ -14,15 +14,16 @@ import plan
 import report
 from backup import Backup
 from client_loads import start_amqp, start_http, start_kafka
-from cluster import ZOOKEEPER, Cluster
 from faults import FAULTS, IN_SYNC_PATIENCE
 from findings import Findings
 from load import Load, Progress
-from network import Loopback, Namespaces
 from scene import Scene
 from stalls import dead_ends, draining_seconds, stalls
+from supervised import SupervisedCluster
 from support.checks import say
 from support.inputs import real_input
+from support.network import Loopback, Namespaces
+from support.zookeeper import ZOOKEEPER
 
 TOPIC = "chaos"
 PARTITIONS = 6
@@ -32,13 +33,9 @@ STOPPED = "the run was stopped"
 
 class Programs:
     def __init__(self, build):
-        self.waybilld = build / "apps" / "waybilld" / "waybilld"
-        self.waybill = build / "apps" / "waybill" / "waybill"
         self.load = build / "tests" / "chaos" / "waybill-chaos-load"
         self.check = build / "tests" / "chaos" / "waybill-check-history"
         self.compare = build / "tests" / "chaos" / "waybill-compare-stores"
-        self.silent_consumer = build / "tests" / "chaos" / "waybill-silent-consumer"
-        self.machine_faults = build / "tests" / "chaos" / "libwaybill-machine-faults.so"
 
 
 class Run:
@@ -50,8 +47,8 @@ class Run:
         self.work = work
         self.programs = Programs(options.bin.resolve())
         self.findings = Findings()
-        self.cluster = Cluster(self.programs, work, network, options.nodes, self.findings, closed=not options.plain,
-                               amqp=not options.no_amqp, kafka=not options.no_kafka)
+        self.cluster = SupervisedCluster(options.bin.resolve(), work, network, len(options.nodes), self.findings,
+                                         not options.plain, ["amqp"] * (not options.no_amqp) + ["kafka"] * (not options.no_kafka))
         self.clients = []  # beside the native ones
         self.scene = Scene(self.cluster, TOPIC)
         self.begun = self.healed = self.finished = None  # on the monotonic clock
@@ -63,13 +60,13 @@ class Run:
         progress = Progress(self.lines[-1].at)
         load = backup = None
         try:
-            self.cluster.start(TOPIC, PARTITIONS)
+            self.cluster.set_up(TOPIC, PARTITIONS)
             backup = Backup(self.cluster)
             load = Load(self.programs.load, self.cluster, TOPIC, source, self.work, self.options.rate, progress)
             load.await_begun()
-            if self.cluster.amqp:
+            if not self.options.no_amqp:
                 self.clients += start_amqp(self.cluster)
-            if self.cluster.kafka:
+            if not self.options.no_kafka:
                 self.clients.append(start_kafka(self.cluster))
             if not self.options.no_http:
                 self.clients.append(start_http(self.cluster))
@@ -79,7 +76,7 @@ class Run:
             self.begun = time.monotonic()
             self.scene.perform(self.lines, progress)
             progress.show(doing="all is healed: waiting for replicas and consumers")
-            missing = self.cluster.await_in_sync(TOPIC, IN_SYNC_PATIENCE)
+            missing = self.cluster.await_replicas(TOPIC, IN_SYNC_PATIENCE)
             for each in missing:
                 self.findings.wrong_now(f"{IN_SYNC_PATIENCE} s after the last fault {each}")
             self.healed = None if missing else time.monotonic()
@@ -93,7 +90,7 @@ class Run:
                 self.findings.wrong(each)
             self.keep_what_it_says()
             self.cluster.look()
-            self.cluster.stop()
+            self.cluster.stop_nodes()
             progress.show(doing="comparing replicas, reading the history")
             self.compare_replicas()
             progress.clear()
@@ -117,7 +114,7 @@ class Run:
     def keep_what_it_says(self):
         """For whoever looks for a cause."""
         if self.findings.violations:
-            (self.work / "topic.json").write_text(json.dumps(self.cluster.partitions(TOPIC), indent=1))
+            (self.work / "topic.json").write_text(json.dumps(self.cluster.describe(TOPIC), indent=1))
             (self.work / "groups.json").write_text(self.cluster.waybill("group", "list", TOPIC, "--json")[1])
             (self.work / "alarms.txt").write_text(self.cluster.waybill("alarms")[1])
 
@@ -145,7 +142,7 @@ class Run:
             return None if moment is None else round(moment - origin, 3)
         events = [{**each, "begin": since(each["begin"]), "end": since(each["end"] or time.monotonic())}
                   for each in self.scene.events]
-        return {"nodes": self.cluster.nodes, "partitions": PARTITIONS, "events": events, "found": found,
+        return {"nodes": list(self.cluster.nodes), "partitions": PARTITIONS, "events": events, "found": found,
                 "compared": self.compared, **counts,
                 "violations": [{**each, "at": since(each["at"])} for each in self.findings.violations],
                 "notes": [{**each, "at": since(each["at"])} for each in self.findings.notes]}
@@ -229,7 +226,7 @@ def carry_out(options, job):
     work = pathlib.Path(tempfile.mkdtemp(prefix="waybill-chaos-"))
     (work / "plan.txt").write_text(plan.to_text(lines, job.about))
     processes = [*options.nodes, ZOOKEEPER]
-    network = Loopback(processes) if why_not else Namespaces(processes)
+    network = Loopback() if why_not else Namespaces(processes)
     broke_off = ""
     try:
         run = Run(options, lines, work, network)

@@ -4,8 +4,9 @@ import threading
 import time
 import traceback
 
-from cluster import ZOOKEEPER, leaders
 from faults import ALL, FAULTS, GROUP
+from supervised import leaders
+from support.zookeeper import ZOOKEEPER
 
 
 class Scene:
@@ -16,7 +17,7 @@ class Scene:
         self.topic = topic
         self.suffering = {}  # process: its fault
         self.changed = threading.Condition()
-        self.last_leaders = cluster.nodes[:1]
+        self.last_leaders = list(cluster.nodes)[:1]
         self.events = []  # what was done: each a dictionary, times on the monotonic clock
 
     def choose(self, line, free):
@@ -24,7 +25,7 @@ class Scene:
         line chooses the same among the same."""
         chance = random.Random(line.text())
         chosen = []
-        self.last_leaders = leaders(self.cluster.partitions(self.topic)) or self.last_leaders
+        self.last_leaders = leaders(self.cluster.describe(self.topic)) or self.last_leaders
         if line.whom == ALL:
             return list(self.cluster.nodes)
         for who in line.whom.split(","):

@@ -1,6 +1,6 @@
 """Whether a cluster went on: while one process alone suffers, the others must soon confirm again without it, and when
 all is healed, every partition works."""
-from cluster import ZOOKEEPER
+from support.zookeeper import ZOOKEEPER
 from faults import GROUP
 
 PATIENCE = 20  # seconds without any confirm: to notice, to elect, and for a replica to catch up

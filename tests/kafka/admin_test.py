@@ -15,42 +15,42 @@ from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic  # type:
 
 sys.dont_write_bytecode = True
 from support.checks import TIMEOUT, must  # noqa: E402
-from support.kafka_brokers import (KafkaNode, consumer, create_topic, kafka_node, produce, read_partition, refusal,  # noqa: E402
-                                   run_cases, values_of, watermarks)
-from support.programs import parse_bin  # noqa: E402
+from support.kafka_brokers import (consumer, create_topic, kafka_node, produce, read_partition, refusal, run_cases,  # noqa: E402
+                                   values_of, watermarks)
+from support.programs import Node, parse_bin  # noqa: E402
 
 DAY = 86_400_000
 
 
-def ask(node: KafkaNode, method: str, subject: object, **options: object) -> Any:
-    admin = AdminClient({"bootstrap.servers": node.address})
+def ask(node: Node, method: str, subject: object, **options: object) -> Any:
+    admin = AdminClient({"bootstrap.servers": node.kafka})
     (answer,) = getattr(admin, method)([subject], **options).values()
     return answer.result()
 
 
-def topics(node: KafkaNode) -> dict[str, Any]:
+def topics(node: Node) -> dict[str, Any]:
     return {each["topic"]: each for each in node.waybill.objects("topic", "list")}
 
 
-def retention(node: KafkaNode, topic: str) -> tuple[int, ...]:
+def retention(node: Node, topic: str) -> tuple[int, ...]:
     return tuple(topics(node)[topic]["retention"][each] for each in ("keep_ms", "age_ms", "bytes"))
 
 
-def nothing_unread_is_dropped_unless_asked_for(node: KafkaNode) -> None:
-    produce(node.address, "automatic", "a")
-    create_topic(node.address, "plain")
+def nothing_unread_is_dropped_unless_asked_for(node: Node) -> None:
+    produce(node.kafka, "automatic", "a")
+    create_topic(node.kafka, "plain")
     for topic in ("automatic", "plain"):
         must(f"{topic} keeps a week, and has no maximum", retention(node, topic) == (7 * DAY, 0, 0), topics(node))
-    create_topic(node.address, "bounded", settings={"retention.ms": str(DAY), "retention.bytes": str(2**30)})
+    create_topic(node.kafka, "bounded", settings={"retention.ms": str(DAY), "retention.bytes": str(2**30)})
     must("retention is as asked for", retention(node, "bounded") == (DAY, DAY, 2**30), topics(node))
     for topic, settings in {"endless": {"retention.ms": "-1"}, "compact": {"cleanup.policy": "compact"}}.items():
-        create_topic(node.address, topic, settings=settings)
+        create_topic(node.kafka, topic, settings=settings)
         keep, *maxima = retention(node, topic)
         must(f"{topic} is kept whole", keep >= 36_500 * DAY and maxima == [0, 0], topics(node))
 
 
-def altered_settings_outlast_a_restart(node: KafkaNode) -> None:
-    create_topic(node.address, "altered", settings={"retention.bytes": str(2**30)})
+def altered_settings_outlast_a_restart(node: Node) -> None:
+    create_topic(node.kafka, "altered", settings={"retention.bytes": str(2**30)})
     settings = {"retention.ms": str(2 * DAY), "segment.ms": "12345"}
     ask(node, "alter_configs", ConfigResource("topic", "altered", settings))
     node.kill()
@@ -60,18 +60,18 @@ def altered_settings_outlast_a_restart(node: KafkaNode) -> None:
     must("they replace the former ones", retention(node, "altered") == (2 * DAY, 2 * DAY, 0), topics(node))
 
 
-def described_settings(node: KafkaNode, topic: str) -> dict[str, str]:
+def described_settings(node: Node, topic: str) -> dict[str, str]:
     return {name: each.value for name, each in ask(node, "describe_configs", ConfigResource("topic", topic)).items()}
 
 
-def exchange(node: KafkaNode, request: bytes) -> bytes:
-    host, port = node.address.split(":")
+def exchange(node: Node, request: bytes) -> bytes:
+    host, port = node.kafka.split(":")
     with socket.create_connection((host, int(port)), TIMEOUT) as connection, connection.makefile("rb") as answers:
         connection.sendall(struct.pack(">i", len(request)) + request)
         return answers.read(int.from_bytes(answers.read(4), "big"))
 
 
-def alter_incrementally(node: KafkaNode, topic: str, settings: dict[str, str]) -> None:
+def alter_incrementally(node: Node, topic: str, settings: dict[str, str]) -> None:
     """Debian's Python clients lack this call."""
     def text(value: str) -> bytes:
         return struct.pack(">h", len(value)) + value.encode()
@@ -80,7 +80,7 @@ def alter_incrementally(node: KafkaNode, topic: str, settings: dict[str, str]) -
     must("the settings are accepted", answer[12:14] == b"\0\0", answer)
 
 
-def settings_that_are_sent_back_drop_nothing(node: KafkaNode) -> None:
+def settings_that_are_sent_back_drop_nothing(node: Node) -> None:
     native: dict[str, tuple[list[str], int]] = {
         "releasing": ([], 0), "keeping": (["--keep", "1d"], DAY),
         "limited": (["--keep", "1d", "--retain-age", "2d", "--retain-bytes", "1GiB"], 2 * DAY)}
@@ -91,7 +91,7 @@ def settings_that_are_sent_back_drop_nothing(node: KafkaNode) -> None:
         "default": {}, "timed": {"retention.ms": str(DAY)}, "whole": {"cleanup.policy": "compact", "retention.ms": "5"},
         "unlimited": {"retention.ms": "-1"}, "outdated": {"retention.ms": str(DAY)}}
     for topic, settings in of_kafka.items():
-        create_topic(node.address, topic, settings=settings)
+        create_topic(node.kafka, topic, settings=settings)
     node.waybill.call("topic", "set", "outdated", "--retain-age", "0")
 
     def stored(topic: str) -> object:
@@ -112,8 +112,8 @@ def settings_that_are_sent_back_drop_nothing(node: KafkaNode) -> None:
         must("a described value sets no limit with a new policy", described_settings(node, "releasing")["retention.ms"] == "-1")
 
 
-def a_refused_topic_is_not_created(node: KafkaNode) -> None:
-    create_topic(node.address, "taken")
+def a_refused_topic_is_not_created(node: Node) -> None:
+    create_topic(node.kafka, "taken")
     before = set(topics(node))
     for code, topic in [(KafkaError.TOPIC_ALREADY_EXISTS, NewTopic("taken", 1)),
                         (KafkaError.TOPIC_EXCEPTION, NewTopic("two words", 1)),
@@ -129,50 +129,50 @@ def a_refused_topic_is_not_created(node: KafkaNode) -> None:
     must("no topic is new", set(topics(node)) == before, topics(node))
 
 
-def a_deleted_topic_leaves_no_records_or_commits(node: KafkaNode) -> None:
-    produce(node.address, "again", "ab")
-    with contextlib.closing(consumer(node.address, "billing")) as member, \
-            contextlib.closing(kafka.admin.KafkaAdminClient(bootstrap_servers=node.address)) as admin:
+def a_deleted_topic_leaves_no_records_or_commits(node: Node) -> None:
+    produce(node.kafka, "again", "ab")
+    with contextlib.closing(consumer(node.kafka, "billing")) as member, \
+            contextlib.closing(kafka.admin.KafkaAdminClient(bootstrap_servers=node.kafka)) as admin:
         member.commit(offsets=[TopicPartition("again", 0, 2)], asynchronous=False)
         admin.delete_topics(["again"])
         error = refusal(lambda: ask(node, "delete_topics", "again"))
         must("it is unknown", error.code() == KafkaError.UNKNOWN_TOPIC_OR_PART and "again" not in admin.list_topics(), error)
         admin.create_topics([kafka.admin.NewTopic("again", 3, 1)])
         must("the new one has its partitions", len(admin.describe_topics(["again"])[0]["partitions"]) == 3)
-        must("it is empty", watermarks(node.address, "again") == (0, 0))
+        must("it is empty", watermarks(node.kafka, "again") == (0, 0))
         must("it has no commit", member.committed([TopicPartition("again", 0)], timeout=TIMEOUT)[0].offset < 0)
 
 
-def delete_records(node: KafkaNode, topic: str, before: int) -> tuple[int, ...]:
+def delete_records(node: Node, topic: str, before: int) -> tuple[int, ...]:
     """Debian's Python clients lack this call. @returns the log start of partition 0, and the error code"""
     request = struct.pack(f">hhih ih{len(topic)}s iiq i", 21, 0, 1, -1, 1, len(topic), topic.encode(), 1, 0, before, 60_000)
     return struct.unpack(">qh", exchange(node, request)[-10:])
 
 
-def a_compacted_topic_keeps_its_records(node: KafkaNode) -> None:
+def a_compacted_topic_keeps_its_records(node: Node) -> None:
     for topic, policy, answer in (("table", "compact", (-1, KafkaError.POLICY_VIOLATION)), ("window", "compact,delete", (2, 0))):
-        create_topic(node.address, topic, settings={"cleanup.policy": policy})
-        produce(node.address, topic, "ab")
+        create_topic(node.kafka, topic, settings={"cleanup.policy": policy})
+        produce(node.kafka, topic, "ab")
         must(f"DeleteRecords with {policy} gets {answer}", delete_records(node, topic, -1) == answer)
-    must("the records are there", watermarks(node.address, "table") == (0, 2))
+    must("the records are there", watermarks(node.kafka, "table") == (0, 2))
     must("a missing topic is unknown", delete_records(node, "missing", -1)[1] == KafkaError.UNKNOWN_TOPIC_OR_PART)
 
 
-def deleted_records_stay_deleted(node: KafkaNode) -> None:
-    produce(node.address, "trimmed", "abcde", {"linger.ms": 100})
+def deleted_records_stay_deleted(node: Node) -> None:
+    produce(node.kafka, "trimmed", "abcde", {"linger.ms": 100})
     node.waybill.call("group", "set", "trimmed", "native", "--attempts", "3")
     must("an offset beyond the end is refused", delete_records(node, "trimmed", 6)[1] == KafkaError.OFFSET_OUT_OF_RANGE)
     must("the log start moves into the batch", delete_records(node, "trimmed", 3) == (3, 0))
     must("it does not move back", delete_records(node, "trimmed", 1) == (3, 0))
     node.kill()
     node.start()
-    must("it outlasts a kill", watermarks(node.address, "trimmed") == (3, 5))
-    found = values_of(read_partition(node.address, "trimmed", offset=1))
+    must("it outlasts a kill", watermarks(node.kafka, "trimmed") == (3, 5))
+    found = values_of(read_partition(node.kafka, "trimmed", offset=1))
     must("a reader below it is reset", found == [(3, "d"), (4, "e")], found)
     must("a native group begins there too", node.waybill.call("consume", "trimmed", "--group", "native", "--max", "1") == "d\n")
     must("-1 deletes all", delete_records(node, "trimmed", -1) == (5, 0))
-    produce(node.address, "trimmed", "f")
-    must("offsets go on", values_of(read_partition(node.address, "trimmed")) == [(5, "f")])
+    produce(node.kafka, "trimmed", "f")
+    must("offsets go on", values_of(read_partition(node.kafka, "trimmed")) == [(5, "f")])
 
 
 if __name__ == "__main__":

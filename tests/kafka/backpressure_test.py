@@ -15,14 +15,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
-from own_cluster import ROOT, OwnCluster, own_cluster, run_each
+from starting import ROOT, Cluster, own_cluster, run_each
 from raw_client import batch
 from support import bare_amqp
 from support.bare_amqp import NO_TABLE, short
 from support.checks import must, say, until
-from support.kafka_brokers import KafkaNode, audit_passes, create_topic, kafka_node, produce, watermarks
-from support.local_cluster import status_mb
-from support.programs import free_port
+from support.costs import status_mb
+from support.kafka_brokers import audit_passes, create_topic, kafka_node, produce, watermarks
+from support.programs import Node, free_port
 from wire_client import (DESCRIBE_PRODUCERS, FETCH, INIT_PRODUCER_ID, PRODUCE, WireClient, one_partition, records_batch,
                          request_frame, values_in)
 
@@ -33,7 +33,7 @@ AMQP_PORT = free_port()
 REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, STORAGE_ERROR = 7, 19, 56
 
 
-def check_peak(node: KafkaNode, after: str) -> None:
+def check_peak(node: Node, after: str) -> None:
     peak = status_mb(node.process.pid, "VmHWM")
     say(f"  after {after}, the peak resident size is {peak:.0f} MiB, {peak / BOUND_MIB:.2f} times the bound")
     must("the node stays within 1.15 times its bound", peak <= 1.15 * BOUND_MIB)
@@ -45,15 +45,15 @@ def ended_with(cleanup: contextlib.ExitStack, process: subprocess.Popen[Any]) ->
     return process
 
 
-def leave_fetches_unread(cleanup: contextlib.ExitStack, node: KafkaNode, topic: str, partitions: int,
+def leave_fetches_unread(cleanup: contextlib.ExitStack, node: Node, topic: str, partitions: int,
                          **fields: int) -> WireClient:
-    client = cleanup.enter_context(WireClient(node.address))
+    client = cleanup.enter_context(WireClient(node.kafka))
     wanted = [{"index": each, "max_bytes": (16 << 20) // partitions} for each in range(partitions)]
     client.sendall(4 * request_frame(FETCH, 11, topics=[{"name": topic, "partitions": wanted}], **fields))
     return client
 
 
-def stall_consumers(cleanup: contextlib.ExitStack, node: KafkaNode, topic: str) -> None:
+def stall_consumers(cleanup: contextlib.ExitStack, node: Node, topic: str) -> None:
     """Two of each protocol ask for as much as they may, and then read nothing."""
     natives = []
     for number in range(2):
@@ -80,10 +80,10 @@ def publish_over_amqp(topic: str, bodies: list[bytes]) -> None:
         sending.result()
 
 
-def check_order(cleanup: contextlib.ExitStack, node: KafkaNode, topic: str, bodies: list[bytes], producers: int) -> None:
+def check_order(cleanup: contextlib.ExitStack, node: Node, topic: str, bodies: list[bytes], producers: int) -> None:
     """Each producer has its own key."""
     reader = ended_with(cleanup, subprocess.Popen(
-        ["kcat", "-b", node.address, "-t", topic, "-C", "-e", "-q", "-f", "%k %s\n", "-X", "fetch.wait.max.ms=10",
+        ["kcat", "-b", node.kafka, "-t", topic, "-C", "-e", "-q", "-f", "%k %s\n", "-X", "fetch.wait.max.ms=10",
          "-X", "queued.max.messages.kbytes=1000000", "-X", "queued.min.messages=1000000"], stdout=subprocess.PIPE))
     counts: collections.Counter[bytes] = collections.Counter()
     for line in reader.stdout or ():
@@ -102,14 +102,14 @@ def a_burst_keeps_its_order_and_the_bound(binaries: Path, megabytes: int) -> Non
         lines.write_bytes(b"\n".join(bodies) + b"\n")
         with contextlib.ExitStack() as cleanup:
             for codec in CODECS:  # the stalled consumers of earlier topics stay
-                create_topic(node.address, codec)
+                create_topic(node.kafka, codec)
                 stall_consumers(cleanup, node, codec)
                 senders = [ended_with(cleanup, subprocess.Popen(
-                    ["kcat", "-b", node.address, "-t", codec, "-P", "-z", codec, "-k", f"kafka-{number}", "-l", lines]))
+                    ["kcat", "-b", node.kafka, "-t", codec, "-P", "-z", codec, "-k", f"kafka-{number}", "-l", lines]))
                     for number in range(12)]
                 senders.append(ended_with(cleanup, node.waybill.begin(
                     "publish", codec, lines, "--key", "native", "--attempts", "1000", "--retry-interval", "200ms",
-                    stdout=subprocess.DEVNULL, stderr=node.log)))
+                    stdout=subprocess.DEVNULL, stderr=cleanup.enter_context(node.log.open("ab")))))
                 publish_over_amqp(codec, bodies)
                 statuses = [each.wait() for each in senders]
                 must("every producer succeeds", not any(statuses), statuses)
@@ -134,11 +134,11 @@ def batches_count_at_their_unpacked_size(binaries: Path) -> None:
     values = [(b"%d" % number).ljust(50_000, b"a") for number in range(100)]
     requests = [[to_all_partitions("logs", 16, records_batch(values, codec))] * 3 for codec in range(1, len(CODECS))]
     with kafka_node(binaries, BOUND) as node, ThreadPoolExecutor(len(requests)) as pool:
-        create_topic(node.address, "logs", 16)
-        codes = {each.error for answers in pool.map(functools.partial(pipeline, node.address), requests) for each in answers}
+        create_topic(node.kafka, "logs", 16)
+        codes = {each.error for answers in pool.map(functools.partial(pipeline, node.kafka), requests) for each in answers}
         check_peak(node, "960 MB in compressed batches of 5 MB")
         must("every batch is confirmed", codes == {0}, codes)
-        must("and stored once", watermarks(node.address, "logs") == (0, 1200))
+        must("and stored once", watermarks(node.kafka, "logs") == (0, 1200))
 
 
 def batches_wait_at_a_full_queue(binaries: Path) -> None:
@@ -146,15 +146,15 @@ def batches_wait_at_a_full_queue(binaries: Path) -> None:
     small_batches = "--net.batch-bytes-max=64KiB", "--net.message-bytes-max=32KiB"
     for flag in "--storage.pending-bytes-max=64KiB", "--partitions.waiting-max=2":
         with kafka_node(binaries, flag, *small_batches) as node, ThreadPoolExecutor(4) as pool:
-            create_topic(node.address, "narrow")
-            for answers in pool.map(functools.partial(pipeline, node.address), [frames] * 4):
+            create_topic(node.kafka, "narrow")
+            for answers in pool.map(functools.partial(pipeline, node.kafka), [frames] * 4):
                 codes, offsets = collections.Counter(each.error for each in answers), [each.offset for each in answers]
                 must(f"with {flag}, no batch is refused", list(codes) == [0], codes)
                 must("the batches of a connection keep their order", offsets == sorted(set(offsets)), offsets)
 
 
-def check_refusal_ends_the_connection(node: KafkaNode, sizes: list[int], codes: list[int]) -> None:
-    with WireClient(node.address) as client:
+def check_refusal_ends_the_connection(node: Node, sizes: list[int], codes: list[int]) -> None:
+    with WireClient(node.kafka) as client:
         client.sendall(b"".join(to_all_partitions("limited", 1, records_batch([b"x"] * size)) for size in sizes))
         found = [client.receive(PRODUCE, 7).topics[0].partitions[0].error for _ in sizes]
         must("the batches behind a refused one are refused too", found == codes, found)
@@ -164,12 +164,12 @@ def check_refusal_ends_the_connection(node: KafkaNode, sizes: list[int], codes: 
 
 def no_batch_overtakes_a_refused_one(binaries: Path) -> None:
     with kafka_node(binaries) as node:
-        create_topic(node.address, "limited")
+        create_topic(node.kafka, "limited")
         node.waybill.call("group", "set", "limited", "workers", "--max-length", "5", "--overflow", "refuse")
         check_refusal_ends_the_connection(node, [2, 4, 1, 1], [0, *[NOT_ENOUGH_REPLICAS] * 3])
-        must("only the first is stored", watermarks(node.address, "limited") == (0, 2))
+        must("only the first is stored", watermarks(node.kafka, "limited") == (0, 2))
         node.waybill.call("consume", "limited", "--group", "workers", "--max", "2")
-        found = pipeline(node.address, [to_all_partitions("limited", 1, records_batch([b"x"] * size)) for size in (4, 1)])
+        found = pipeline(node.kafka, [to_all_partitions("limited", 1, records_batch([b"x"] * size)) for size in (4, 1)])
         must("a new connection stores the retries", [each.offset for each in found] == [2, 6], found)
         node.waybill.call("group", "set", "limited", "workers", "--max-length", "none")
         node.stop()
@@ -180,16 +180,15 @@ def no_batch_overtakes_a_refused_one(binaries: Path) -> None:
 
 
 @contextlib.contextmanager
-def with_a_paused_follower(binaries: Path) -> Iterator[tuple[OwnCluster, str, Callable[[], None]]]:
+def with_a_paused_follower(binaries: Path) -> Iterator[tuple[Cluster, str, Callable[[], None]]]:
     """The topic `narrow` has room for one batch, which cannot be committed. Gives its leader's address, and what resumes."""
     with own_cluster(binaries, 2, "--partitions.waiting-max=2", "--node.replica-lag=1m",
                      "--coordinator.session-timeout=40s") as cluster:
-        cluster.start()
         cluster.call("topic", "create", "narrow", "--replicas", "2", "--min-in-sync", "2", "--keep", "1h")
         leader = cluster.leader("narrow")
-        follower = next(each for each in cluster.nodes if each is not leader)
-        follower.process.send_signal(signal.SIGSTOP)
-        yield cluster, leader.address, lambda: follower.process.send_signal(signal.SIGCONT)
+        (follower,) = set(cluster.nodes) - {leader}
+        cluster.pause(follower)
+        yield cluster, cluster.nodes[leader].kafka, lambda: cluster.resume(follower)
 
 
 def one_record(timeout_ms: int) -> bytes:
@@ -201,7 +200,7 @@ def the_wait_for_room_expires(binaries: Path) -> None:
         codes = [each.error for each in pipeline(address, [one_record(8000)] * 3)]
         must("the waiting batches are refused", codes == [REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, NOT_ENOUGH_REPLICAS], codes)
         resume()
-        found = pipeline(cluster.leader("narrow").address, [one_record(60_000)])
+        found = pipeline(cluster.nodes[cluster.leader("narrow")].kafka, [one_record(60_000)])
         must("they are not stored later", [each.offset for each in found] == [1], found)
 
 
@@ -219,10 +218,10 @@ def nothing_is_read_behind_a_slow_batch(binaries: Path) -> None:
 def unread_responses_stop_no_other_consumer(binaries: Path) -> None:
     noise = random.Random(1)
     with kafka_node(binaries, BOUND) as node, contextlib.ExitStack() as cleanup:
-        create_topic(node.address, "backlog", 16)
-        produce(node.address, "backlog", [{"value": noise.randbytes(10_000), "partition": n % 16} for n in range(3200)])
-        produce(node.address, "alerts", [alert := noise.randbytes(200_000)])
-        client = cleanup.enter_context(WireClient(node.address))
+        create_topic(node.kafka, "backlog", 16)
+        produce(node.kafka, "backlog", [{"value": noise.randbytes(10_000), "partition": n % 16} for n in range(3200)])
+        produce(node.kafka, "alerts", [alert := noise.randbytes(200_000)])
+        client = cleanup.enter_context(WireClient(node.kafka))
         for count in range(1, 13):
             stalled = leave_fetches_unread(cleanup, node, "backlog", 16)
             until("a response waits for its reader", lambda: select.select([stalled], [], [], 0)[0])
@@ -247,22 +246,22 @@ def served_partitions(client: WireClient, count: int, moves_served_back: bool) -
 
 def the_partitions_of_a_fetch_take_turns(binaries: Path) -> None:
     with kafka_node(binaries) as node:
-        create_topic(node.address, "scans", 4)
-        pipeline(node.address, [to_all_partitions("scans", 4, batch(bytes(5000)))] * 16)
+        create_topic(node.kafka, "scans", 4)
+        pipeline(node.kafka, [to_all_partitions("scans", 4, batch(bytes(5000)))] * 16)
         for count in 2, 3, 4:
             for moves_served_back in False, True:
-                with WireClient(node.address) as client:
+                with WireClient(node.kafka) as client:
                     served = served_partitions(client, count, moves_served_back)
                 must(f"each of {count} partitions is served", all(served.count(each) >= 3 for each in range(count)), served)
 
 
 def a_full_pool_forgets_the_older_producers(binaries: Path) -> None:
     count, partitions = 4000, 8
-    with kafka_node(binaries, "--memory.bytes-max=64MiB") as node, WireClient(node.address) as client:
-        create_topic(node.address, "visits", partitions)
+    with kafka_node(binaries, "--memory.bytes-max=64MiB") as node, WireClient(node.kafka) as client:
+        create_topic(node.kafka, "visits", partitions)
         ids = [client.call(INIT_PRODUCER_ID, 0).producer for _ in range(count)]
         frames = [to_all_partitions("visits", partitions, batch(b"x", each, 0, 0)) for each in ids]
-        codes = collections.Counter(each.error for each in pipeline(node.address, frames))
+        codes = collections.Counter(each.error for each in pipeline(node.kafka, frames))
         must("no producer is refused", list(codes) == [0], codes)
         found = client.call(DESCRIBE_PRODUCERS, 0, topics=[{"name": "visits", "partitions": range(partitions)}])
         known = [sorted(each.producer for each in partition.producers) for partition in found.topics[0].partitions]
@@ -270,7 +269,7 @@ def a_full_pool_forgets_the_older_producers(binaries: Path) -> None:
         must("some are forgotten", sum(map(len, known)) < count * partitions)
         must("each partition keeps the newest, and at least 1,000",
              all(len(each) >= 1000 and each == ids[-len(each):] for each in known))
-        offsets = {each.offset for each in pipeline(node.address, [frames[-1000]])}
+        offsets = {each.offset for each in pipeline(node.kafka, [frames[-1000]])}
         must("their retries are recognised", offsets == {count - 1000}, offsets)
         audit_passes(node.waybill)
 

@@ -1,6 +1,5 @@
 #!/usr/bin/python3
 """What a cluster tells Kafka clients about itself, while nodes die and ZooKeeper is away or loses its data."""
-import shutil
 import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
@@ -8,9 +7,10 @@ from typing import Any
 from raw_client import RawClient, batch
 
 from support.checks import TIMEOUT, must, say, until
-from support.kafka_brokers import KafkaCluster, audit_passes, create_topic, kafka_cluster
-from support.local_cluster import ZOOKEEPER
+from support.cluster import a_cluster
+from support.kafka_brokers import Cluster, audit_passes, create_topic
 from support.programs import parse_bin
+from support.zookeeper import ZOOKEEPER
 
 
 def metadata(address: str, *topics: str) -> Any:
@@ -22,18 +22,18 @@ def metadata(address: str, *topics: str) -> Any:
         return None
 
 
-def await_brokers(cluster: KafkaCluster, cluster_id: str, numbers: str = "123") -> None:
-    expected = {int(each): cluster.addresses[each] for each in numbers}
+def await_brokers(cluster: Cluster, cluster_id: str, numbers: str = "123") -> None:
+    expected = {int(each): cluster.nodes[each].kafka for each in numbers}
     for address in expected.values():
         until(f"{address} names the cluster and the brokers {numbers}", lambda: (
             (found := metadata(address)) and found.cluster_id == cluster_id
             and {number: f"{host}:{port}" for number, host, port, _ in found.brokers} == expected))
 
 
-def produce_everywhere(cluster: KafkaCluster, producers: list[int]) -> None:
+def produce_everywhere(cluster: Cluster, producers: list[int]) -> None:
     """A new producer at each node. `producers` has the ids of all earlier ones."""
     outcomes = []
-    for address in cluster.addresses.values():
+    for address in cluster.addresses("kafka").values():
         with RawClient(address) as client:
             producers.append(client.producer_id())
             outcomes.append(client.produce("orders", batch(b"x", producers[-1], 0, 0)))
@@ -41,14 +41,7 @@ def produce_everywhere(cluster: KafkaCluster, producers: list[int]) -> None:
     must("only the leader takes a batch", sorted(outcomes) == [(0, len(producers) // 3 - 1), (6, -1), (6, -1)], outcomes)
 
 
-def crash(cluster: KafkaCluster, *processes: str) -> None:
-    """They stay down: after `kill` alone the cluster would start them again."""
-    for name in processes:
-        cluster.act("kill", name)
-        cluster.try_call("cluster", "stop", name, "--dir", cluster.directory)  # fails if it reports the kill
-
-
-def race_for_a_new_topic(cluster: KafkaCluster, topic: str) -> None:
+def race_for_a_new_topic(cluster: Cluster, topic: str) -> None:
     """All nodes are asked to create it, while a connection to each produces to it without a pause."""
     stored: list[int] = []
 
@@ -62,8 +55,8 @@ def race_for_a_new_topic(cluster: KafkaCluster, topic: str) -> None:
                     stored.append(offset)
 
     with ThreadPoolExecutor(6) as pool:
-        producers = pool.map(produce, cluster.addresses.values())
-        for answer in pool.map(lambda address: metadata(address, topic), cluster.addresses.values()):
+        producers = pool.map(produce, cluster.addresses("kafka").values())
+        for answer in pool.map(lambda address: metadata(address, topic), cluster.addresses("kafka").values()):
             code, *_, partitions = answer.topics[0]
             must("the topic has its partition, or is not ready", (code, len(partitions)) in ((0, 1), (5, 0)), answer)
         list(producers)
@@ -71,12 +64,12 @@ def race_for_a_new_topic(cluster: KafkaCluster, topic: str) -> None:
 
 
 def main() -> None:
-    with kafka_cluster(parse_bin(__doc__)) as cluster:
-        first = cluster.addresses["1"]
+    with a_cluster(parse_bin(__doc__)) as cluster:
+        first = cluster.nodes["1"].kafka
         cluster_id = until("a node answers", lambda: metadata(first)).cluster_id
         await_brokers(cluster, cluster_id)
-        create_topic(cluster.address, "orders")
-        for address in cluster.addresses.values():
+        create_topic(cluster.kafka, "orders")
+        for address in cluster.addresses("kafka").values():
             until("three replicas are in sync", lambda: any(
                 sorted(each[3]) == sorted(each[4]) == [1, 2, 3] for each in metadata(address, "orders").topics[0][-1]))
         producers: list[int] = []
@@ -87,23 +80,22 @@ def main() -> None:
             race_for_a_new_topic(cluster, f"raced-{number}")
 
         say("ZooKeeper is away")
-        crash(cluster, ZOOKEEPER)
+        cluster.kill(ZOOKEEPER)
         await_brokers(cluster, cluster_id)
         produce_everywhere(cluster, producers)
 
         say("it comes back empty")
-        shutil.rmtree(next(cluster.directory.glob("**/version-2")))
-        cluster.act("start", ZOOKEEPER)
+        cluster.replace_zookeeper()
         until("a topic can be created", lambda: metadata(first, "later").topics[0][0] == 0)
         await_brokers(cluster, cluster_id)
         cluster.await_in_sync()
         produce_everywhere(cluster, producers)
 
         say("all start again, and ZooKeeper is empty")
-        crash(cluster, *"123", ZOOKEEPER)
-        shutil.rmtree(next(cluster.directory.glob("**/version-2")))
-        for each in ZOOKEEPER, *"321":
-            cluster.act("start", each)
+        cluster.kill(*"123", ZOOKEEPER)
+        cluster.replace_zookeeper()
+        for each in "321":
+            cluster.start(each)
         await_brokers(cluster, cluster_id)
         ((_, _, _, found),) = metadata(first, "orders").topics
         must("no empty topic takes the name of the lost one", all((each[0], each[2]) == (5, -1) for each in found), found)
@@ -113,8 +105,8 @@ def main() -> None:
         audit_passes(cluster)
 
         say("the followers die")
-        crash(cluster, *"123".replace(leader, ""))
-        with RawClient(cluster.addresses[leader]) as client:
+        cluster.kill(*"123".replace(leader, ""))
+        with RawClient(cluster.nodes[leader].kafka) as client:
             found = client.produce("orders", batch(b"x"), timeout_ms=1000)
         must("the leader alone confirms nothing", found in ((7, -1), (6, -1)), found)
         await_brokers(cluster, cluster_id, leader)

@@ -102,7 +102,7 @@ def main() -> None:
     with real_kafka(options.cache) as address:
         kafka, kafka_failures = observe(address, scenarios)
     with kafka_node(options.bin, *NODE_FLAGS) as node:
-        waybill, waybill_failures = observe(node.address, scenarios)
+        waybill, waybill_failures = observe(node.kafka, scenarios)
         audit_passes(node.waybill)
     if options.verbose:
         for name, value in kafka.items():

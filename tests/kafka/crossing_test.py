@@ -9,9 +9,8 @@ from typing import Any
 import pika  # type: ignore[import]
 
 from support.checks import TIMEOUT, must, until
-from support.kafka_brokers import (KafkaNode, consumer, create_topic, kafka_node, next_event, produce, read_partition, run_cases,
-                                   try_commit)
-from support.programs import free_port, parse_bin
+from support.kafka_brokers import consumer, create_topic, kafka_node, next_event, produce, read_partition, run_cases, try_commit
+from support.programs import Node, free_port, parse_bin
 
 AMQP_PORT, HTTP_PORT = free_port(), free_port()
 RECORDS: list[dict[str, Any]] = [
@@ -21,17 +20,17 @@ RECORDS: list[dict[str, Any]] = [
     {"key": None, "value": b"", "timestamp": 6, "headers": []}]
 
 
-def fill(node: KafkaNode, topic: str) -> None:
+def fill(node: Node, topic: str) -> None:
     """Also creates TOPIC-back."""
     for each in (topic, f"{topic}-back"):
-        create_topic(node.address, each)
-    produce(node.address, topic, RECORDS)
+        create_topic(node.kafka, each)
+    produce(node.kafka, topic, RECORDS)
 
 
-def records_in(node: KafkaNode, topic: str) -> list[dict[str, Any]]:
+def records_in(node: Node, topic: str) -> list[dict[str, Any]]:
     return [{"key": each.key(), "value": each.value(), "timestamp": each.timestamp()[1],
              "headers": [header for header in each.headers() or [] if header[0] != "waybill-published"]}
-            for each in read_partition(node.address, topic)]
+            for each in read_partition(node.kafka, topic)]
 
 
 def post(path: str, body: object = None) -> Any:
@@ -46,7 +45,7 @@ def amqp_channel() -> Any:
     return channel
 
 
-def through_the_native_client(node: KafkaNode) -> None:
+def through_the_native_client(node: Node) -> None:
     fill(node, "native")
     lines = node.waybill.call("consume", "native", "--group", "g", "--max", "3", "--format", "json").splitlines()
     must("JSON has the record's fields", json.loads(lines[0])["kafka"] == {
@@ -57,7 +56,7 @@ def through_the_native_client(node: KafkaNode) -> None:
     must("consumed and exported records come back unchanged", found == 2 * RECORDS, found)
 
 
-def through_http(node: KafkaNode) -> None:
+def through_http(node: Node) -> None:
     fill(node, "http")
     taken: list[dict[str, Any]] = [post("http/groups/g/take?max=1&wait=20s")["messages"][0] for _ in RECORDS]
     for each in taken:
@@ -67,7 +66,7 @@ def through_http(node: KafkaNode) -> None:
     must("the records come back unchanged", found == RECORDS, found)
 
 
-def through_amqp(node: KafkaNode) -> None:
+def through_amqp(node: Node) -> None:
     fill(node, "rabbit")
     channel = amqp_channel()
     _, properties, body = next(channel.consume("rabbit/g", inactivity_timeout=TIMEOUT))
@@ -79,7 +78,7 @@ def through_amqp(node: KafkaNode) -> None:
     must("only the timestamp is new", found == [{**RECORDS[0], "timestamp": found[0]["timestamp"]}], found)
 
 
-def a_queue_shows_its_headers_and_properties(node: KafkaNode) -> None:
+def a_queue_shows_its_headers_and_properties(node: Node) -> None:
     channel = amqp_channel()
     channel.queue_declare("tasks", durable=True)
     channel.basic_publish("", "tasks", b"", pika.BasicProperties(
@@ -92,7 +91,7 @@ def a_queue_shows_its_headers_and_properties(node: KafkaNode) -> None:
         ("amqp.content_type", b"text/plain")], found)
 
 
-def tools_show_the_fields_of_a_record(node: KafkaNode) -> None:
+def tools_show_the_fields_of_a_record(node: Node) -> None:
     fill(node, "shown")
     channel = amqp_channel()
     channel.basic_reject(next(channel.consume("shown/g", inactivity_timeout=TIMEOUT))[0].delivery_tag, requeue=False)
@@ -107,19 +106,19 @@ def tools_show_the_fields_of_a_record(node: KafkaNode) -> None:
     must("a tombstone is marked", "empty key, null value" in node.waybill.call("browse", "shown/0/1"))
 
 
-def the_producer_names_are_reserved(node: KafkaNode) -> None:
-    create_topic(node.address, "names")
+def the_producer_names_are_reserved(node: Node) -> None:
+    create_topic(node.kafka, "names")
     for name in ("waybill-kafka", "waybill-kafka.17"):
         status, said = node.waybill.try_call("publish", "names", "--producer", name, lines=["x"])
         must(f"{name} is refused", status != 0 and "reserved for Kafka" in said, said)
 
 
-def the_group_of_a_queue_stays_with_amqp(node: KafkaNode) -> None:
+def the_group_of_a_queue_stays_with_amqp(node: Node) -> None:
     channel = amqp_channel()
     channel.queue_declare("jobs", durable=True)
     channel.basic_publish("", "jobs", "first")
-    create_topic(node.address, "no-queue")
-    with contextlib.closing(consumer(node.address, "queue")) as client:
+    create_topic(node.kafka, "no-queue")
+    with contextlib.closing(consumer(node.kafka, "queue")) as client:
         must("a commit is refused", not try_commit(client, "jobs", [0], 1))
         until("another topic has such a group", lambda: try_commit(client, "no-queue", [0], 0))
         client.subscribe(["jobs"])
@@ -136,7 +135,7 @@ def the_group_of_a_queue_stays_with_amqp(node: KafkaNode) -> None:
     must("and delivers", channel.basic_get("no-queue", auto_ack=True)[2] == b"second")
 
 
-def a_null_header_is_null(node: KafkaNode) -> None:
+def a_null_header_is_null(node: Node) -> None:
     fill(node, "filtered")
     found = node.waybill.objects("browse", "filtered", "--filter", "\"null\" IS NULL AND empty = '' AND KEYS IS NOT NULL")
     must("the filter matches", len(found) == 1, found)

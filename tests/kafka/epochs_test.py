@@ -9,12 +9,12 @@ from typing import Any
 from confluent_kafka import KafkaError, Producer, TopicPartition  # type: ignore[import]
 from confluent_kafka.admin import AdminClient  # type: ignore[import]
 
-from own_cluster import own_cluster, run_each
+from starting import own_cluster, run_each, start_brokers
 from raw_client import batch
 from support.checks import TIMEOUT, must, until
-from support.kafka_brokers import (KafkaNode, audit_passes, consumer, create_topic, kafka_node, next_event, produce, run_cases,
-                                   take, try_commit)
-from support.programs import parse_bin
+from support.kafka_brokers import (audit_passes, consumer, create_topic, kafka_node, next_event, produce, run_cases, take,
+                                   try_commit)
+from support.programs import Node, parse_bin
 from wire_client import (FETCH, HEARTBEAT, LIST_OFFSETS, METADATA, OFFSET_FOR_LEADER_EPOCH, WireClient, WireMember,
                          batch_headers, coordinator_of, try_call)
 
@@ -56,16 +56,16 @@ def fetched_epochs(client: WireClient, topic: str, end: int) -> list[int]:
     return epochs
 
 
-def recreate(node: KafkaNode, topic: str) -> None:
-    admin = AdminClient({"bootstrap.servers": node.address})
+def recreate(node: Node, topic: str) -> None:
+    admin = AdminClient({"bootstrap.servers": node.kafka})
     admin.delete_topics([topic], operation_timeout=60)[topic].result()
-    create_topic(node.address, topic)
+    create_topic(node.kafka, topic)
 
 
-def an_idempotent_producer_outlives_its_topic(node: KafkaNode) -> None:
-    create_topic(node.address, "again")
+def an_idempotent_producer_outlives_its_topic(node: Node) -> None:
+    create_topic(node.kafka, "again")
     errors: list[Any] = []
-    sender = Producer({"bootstrap.servers": node.address, "enable.idempotence": True, "log_level": 0, "batch.num.messages": 2})
+    sender = Producer({"bootstrap.servers": node.kafka, "enable.idempotence": True, "log_level": 0, "batch.num.messages": 2})
     for value in "before", "after":
         recreate(node, "again")
         for each in numbered(value, 10):
@@ -76,30 +76,30 @@ def an_idempotent_producer_outlives_its_topic(node: KafkaNode) -> None:
     must("the new topic has its records in order", stored == numbered("after", 10), stored)
 
 
-def an_unknown_producer_starts_at_the_lowest_sequence_that_it_repeats(node: KafkaNode) -> None:
-    create_topic(node.address, "unknown")
-    with WireClient(node.address) as client:
+def an_unknown_producer_starts_at_the_lowest_sequence_that_it_repeats(node: Node) -> None:
+    create_topic(node.kafka, "unknown")
+    with WireClient(node.kafka) as client:
         producer = client.producer_id()
         found = [client.produce("unknown", batch(b"a", producer, 0, sequence)) for sequence in (6, 5, 6, 6, 5, 6)]
         must("no batch overtakes a lower one", found == [(NOT_ENOUGH_REPLICAS, -1)] * 4 + [(0, 0), (0, 1)], found)
 
 
-def a_topic_that_is_replaced_makes_its_groups_start_again(node: KafkaNode) -> None:
+def a_topic_that_is_replaced_makes_its_groups_start_again(node: Node) -> None:
     """Their offsets belong to another log."""
-    create_topic(node.address, "replaced")
-    with WireMember(node.address, "audit", ["replaced"]) as member:
+    create_topic(node.kafka, "replaced")
+    with WireMember(node.kafka, "audit", ["replaced"]) as member:
         must("a member joins", member.join_alone() == 0)
         recreate(node, "replaced")
         until("it is removed", lambda: member.call(HEARTBEAT, 0, **member.identity).error == UNKNOWN_MEMBER_ID)
 
 
-def every_api_has_the_leaders_epoch(node: KafkaNode) -> None:
+def every_api_has_the_leaders_epoch(node: Node) -> None:
     began = int(time.time()) - YEAR_2020
-    produce(node.address, "epochs", numbered("first", 3))
-    epoch = epoch_of(node.address, "epochs")
+    produce(node.kafka, "epochs", numbered("first", 3))
+    epoch = epoch_of(node.kafka, "epochs")
     must("the epoch is the time in seconds since 2020", began - 600 <= epoch <= time.time() - YEAR_2020 + 600, epoch)
-    must("later versions of Metadata agree", [epoch_of(node.address, "epochs", each) for each in (8, 9)] == [epoch] * 2)
-    with WireClient(node.address) as client:
+    must("later versions of Metadata agree", [epoch_of(node.kafka, "epochs", each) for each in (8, 9)] == [epoch] * 2)
+    with WireClient(node.kafka) as client:
         must("fetched batches have it", fetched_epochs(client, "epochs", 3) == [epoch] * 3)
         for version in range(4, 8):
             for when, offset in (-1, 3), (-2, 0), (0, 0):
@@ -111,9 +111,9 @@ def every_api_has_the_leaders_epoch(node: KafkaNode) -> None:
             must(f"OffsetCommit {commit} stores the epoch {stored}", (found.offset, found.epoch) == (2, stored), found)
 
 
-def a_request_with_another_epoch_is_refused(node: KafkaNode) -> None:
-    epoch = epoch_of(node.address, "epochs")
-    with WireClient(node.address) as client:
+def a_request_with_another_epoch_is_refused(node: Node) -> None:
+    epoch = epoch_of(node.kafka, "epochs")
+    with WireClient(node.kafka) as client:
         for api, versions in (FETCH, range(9, 13)), (LIST_OFFSETS, range(4, 8)), (OFFSET_FOR_LEADER_EPOCH, range(2, 5)):
             for version in versions:
                 codes = [client.call_partition(api, version, "epochs", current_epoch=each, epoch=epoch).error
@@ -122,52 +122,52 @@ def a_request_with_another_epoch_is_refused(node: KafkaNode) -> None:
                      codes == [0, 0, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH], codes)
 
 
-def a_restart_begins_an_epoch_and_keeps_the_earlier_one(node: KafkaNode) -> None:
-    first = epoch_of(node.address, "epochs")
-    check_epoch_end(node.address, "epochs", first, first, 3)
+def a_restart_begins_an_epoch_and_keeps_the_earlier_one(node: Node) -> None:
+    first = epoch_of(node.kafka, "epochs")
+    check_epoch_end(node.kafka, "epochs", first, first, 3)
     node.kill()
     await_later_second(first)
     node.start()
-    produce(node.address, "epochs", numbered("second", 2))
-    second = epoch_of(node.address, "epochs")
+    produce(node.kafka, "epochs", numbered("second", 2))
+    second = epoch_of(node.kafka, "epochs")
     must("the epoch rises", second > first, (first, second))
-    check_epoch_end(node.address, "epochs", first, first, 3)
-    check_epoch_end(node.address, "epochs", second, second, 5)
-    check_epoch_end(node.address, "epochs", second + 1, -1, -1)
-    with WireClient(node.address) as client:
+    check_epoch_end(node.kafka, "epochs", first, first, 3)
+    check_epoch_end(node.kafka, "epochs", second, second, 5)
+    check_epoch_end(node.kafka, "epochs", second + 1, -1, -1)
+    with WireClient(node.kafka) as client:
         epochs = fetched_epochs(client, "epochs", 5)
         must("records keep the epoch that stored them", epochs == [first] * 3 + [second] * 2, epochs)
         must("so does a position", client.position("billing", "epochs").epoch == first)
 
 
-def a_restore_ends_the_epoch_where_the_backup_ends(node: KafkaNode) -> None:
-    produce(node.address, "restored", numbered("saved", 5))
-    saved = epoch_of(node.address, "restored")
+def a_restore_ends_the_epoch_where_the_backup_ends(node: Node) -> None:
+    produce(node.kafka, "restored", numbered("saved", 5))
+    saved = epoch_of(node.kafka, "restored")
     node.waybill.call("backup", "run", node.work / "backup")
-    produce(node.address, "restored", numbered("lost", 5))
+    produce(node.kafka, "restored", numbered("lost", 5))
     node.stop()
     await_later_second(saved)
     node.start()
-    produce(node.address, "restored", numbered("lost too", 5))
-    lost = epoch_of(node.address, "restored")
+    produce(node.kafka, "restored", numbered("lost too", 5))
+    lost = epoch_of(node.kafka, "restored")
     node.stop()
     await_later_second(lost)
     shutil.rmtree(node.work / "data")
     node.waybill.call("restore", node.work / "backup", "--into", node.work / "data")
     node.start()
-    produce(node.address, "restored", numbered("new", 20))
-    current = epoch_of(node.address, "restored")
+    produce(node.kafka, "restored", numbered("new", 20))
+    current = epoch_of(node.kafka, "restored")
     must("the epochs rise", saved < lost < current, (saved, lost, current))
     for asked in saved, lost:
-        check_epoch_end(node.address, "restored", asked, saved, 5)
-    check_epoch_end(node.address, "restored", current, current, 25)
+        check_epoch_end(node.kafka, "restored", asked, saved, 5)
+    check_epoch_end(node.kafka, "restored", current, current, 25)
 
 
-def a_seek_or_purge_drops_the_epoch_of_the_last_commit(node: KafkaNode) -> None:
+def a_seek_or_purge_drops_the_epoch_of_the_last_commit(node: Node) -> None:
     """Else a client would go back to where that epoch ended."""
-    produce(node.address, "moved", numbered("old", 10))
-    epoch = epoch_of(node.address, "moved")
-    with WireClient(node.address) as client:
+    produce(node.kafka, "moved", numbered("old", 10))
+    epoch = epoch_of(node.kafka, "moved")
+    with WireClient(node.kafka) as client:
         for words, offset in (("group", "seek", "moved", "billing", "7"), 7), (("topic", "purge", "moved"), 10):
             must("the commit succeeds", client.commit("billing", "moved", 2, epoch=epoch) == 0)
             node.waybill.call(*words, "--yes")
@@ -175,45 +175,45 @@ def a_seek_or_purge_drops_the_epoch_of_the_last_commit(node: KafkaNode) -> None:
             must(f"the position after a {words[1]} has no epoch", (found.offset, found.epoch) == (offset, -1), found)
 
 
-def unread(node: KafkaNode, topic: str) -> int:
+def unread(node: Node, topic: str) -> int:
     return int(node.waybill.objects("group", "list", topic)[0]["partitions"][0]["ready"])
 
 
-def a_commit_beyond_the_end_skips_no_later_record(node: KafkaNode) -> None:
-    produce(node.address, "ahead", numbered("old", 10))
-    with WireClient(node.address) as client:
+def a_commit_beyond_the_end_skips_no_later_record(node: Node) -> None:
+    produce(node.kafka, "ahead", numbered("old", 10))
+    with WireClient(node.kafka) as client:
         must("the commit succeeds", client.commit("billing", "ahead", 60) == 0)
         must("it is returned unchanged", client.position("billing", "ahead").offset == 60)
         for count in 5, 65:
-            produce(node.address, "ahead", numbered("new", count - unread(node, "ahead")))
+            produce(node.kafka, "ahead", numbered("new", count - unread(node, "ahead")))
             found = client.position("billing", "ahead")
             must("with new records, it is the end at the time of the commit", found.offset == 10, found)
             must("they are unread", unread(node, "ahead") == count)
 
 
-def a_negative_commit_is_stored_and_settles_nothing(node: KafkaNode) -> None:
+def a_negative_commit_is_stored_and_settles_nothing(node: Node) -> None:
     """kafkajs resets a position by committing -2 or -1, and reading that back."""
-    produce(node.address, "reset", numbered("old", 10))
-    with WireClient(node.address) as client:
+    produce(node.kafka, "reset", numbered("old", 10))
+    with WireClient(node.kafka) as client:
         for offset in 2, -1, -2:
             must(f"a commit of {offset} succeeds", client.commit("billing", "reset", offset) == 0)
             must("it is returned", client.position("billing", "reset").offset == offset)
             must("no further record is settled", unread(node, "reset") >= 8)
     node.kill()
     node.start()
-    with WireClient(node.address) as client:
+    with WireClient(node.kafka) as client:
         must("it outlasts a crash", client.position("billing", "reset").offset == -2)
         must("the group goes on", client.commit("billing", "reset", 7) == 0 and unread(node, "reset") == 3)
 
 
-def roll_back(node: KafkaNode, topic: str, number: int) -> None:
+def roll_back(node: Node, topic: str, number: int) -> None:
     receipts = node.waybill.call("publish", topic, "--body", "undone", "--prepare", f"shop/{topic}-{number}")
     node.waybill.call("transaction", "rollback", lines=receipts.splitlines())
 
 
-def rolled_back_messages_are_no_lag(node: KafkaNode) -> None:
-    produce(node.address, "undone", ["kept"])
-    with WireClient(node.address) as client:
+def rolled_back_messages_are_no_lag(node: Node) -> None:
+    produce(node.kafka, "undone", ["kept"])
+    with WireClient(node.kafka) as client:
         client.commit("billing", "undone", 1)
         client.commit("behind", "undone", 0)
         for number in range(2):
@@ -226,9 +226,9 @@ def rolled_back_messages_are_no_lag(node: KafkaNode) -> None:
                  headers and all(each.is_control for each in headers) and headers[-1].offsets[-1] == 2, headers)
 
 
-def rollbacks_are_no_errors_for_librdkafka(node: KafkaNode) -> None:
-    produce(node.address, "followed", ["first"])
-    with contextlib.closing(consumer(node.address, "billing", {"enable.partition.eof": True, "log_level": 0})) as reader:
+def rollbacks_are_no_errors_for_librdkafka(node: Node) -> None:
+    produce(node.kafka, "followed", ["first"])
+    with contextlib.closing(consumer(node.kafka, "billing", {"enable.partition.eof": True, "log_level": 0})) as reader:
         reader.assign([TopicPartition("followed", 0, 0)])
         take(reader, 1)
         for end in range(1, 16):
@@ -237,46 +237,41 @@ def rollbacks_are_no_errors_for_librdkafka(node: KafkaNode) -> None:
                  event.error() and event.error().code() == KafkaError._PARTITION_EOF, event.error() or event.value())
             roll_back(node, "followed", end)
         next_event(reader)
-        produce(node.address, "followed", ["last"])
+        produce(node.kafka, "followed", ["last"])
         must("it gets the next record", take(reader, 1)[0].value() == b"last")
 
 
 def a_forced_leader_makes_groups_start_again_from_their_commits(binaries: Path) -> None:
     with own_cluster(binaries, 3) as cluster:
-        cluster.start()
-        stale, held = cluster.nodes[2], [TopicPartition("orders", 0)]
+        stale, held = cluster.nodes["3"], [TopicPartition("orders", 0)]
         cluster.call("topic", "create", "orders", "--keep", "1d")
         options = {"log_level": 0, "reconnect.backoff.max.ms": 500, "session.timeout.ms": 120_000}
-        with contextlib.closing(consumer(cluster.address, "billing", options)) as reader:
+        with contextlib.closing(consumer(cluster.kafka, "billing", options)) as reader:
             reader.subscribe(["orders"])
-            produce(cluster.address, "orders", numbered("common", 10))
+            produce(cluster.kafka, "orders", numbered("common", 10))
             take(reader, 10)
             until("the consumer commits", lambda: try_commit(reader, "orders", [0], 10))
-            with WireMember(coordinator_of(stale.address, "watch"), "watch", ["orders"]) as member:
+            with WireMember(coordinator_of(stale.kafka, "watch"), "watch", ["orders"]) as member:
                 must("a member of another group joins", member.join_alone() == 0)
-            common = epoch_of(cluster.leader("orders").address, "orders")
+            common = epoch_of(cluster.nodes[cluster.leader("orders")].kafka, "orders")
             stale.stop()
-            produce(cluster.address, "orders", numbered("lost", 50), {"log_level": 0})
+            produce(cluster.kafka, "orders", numbered("lost", 50), {"log_level": 0})
             take(reader, 50)
             reader.pause(held)
-            lost = epoch_of(cluster.nodes[0].address, "orders")
-            for node in cluster.nodes[:2]:
-                node.process.kill()
-            for node in cluster.nodes[:2]:
-                node.process.wait()
-                shutil.rmtree(node.work / "data")
-            cluster.start()
+            lost = epoch_of(cluster.nodes["1"].kafka, "orders")
+            cluster.wipe("1", "2")
+            start_brokers(cluster)
             until("the stale replica is forced to lead",
-                  lambda: cluster.try_call("partition", "force-leader", "orders", "0", stale.name, "--yes-lose-data")[0] == 0)
-            produce(cluster.address, "orders", numbered("new", 80))
-            leader = cluster.leader("orders")
-            must("the epoch rises", epoch_of(leader.address, "orders") > lost)
+                  lambda: cluster.try_call("partition", "force-leader", "orders", "0", "3", "--yes-lose-data")[0] == 0)
+            produce(cluster.kafka, "orders", numbered("new", 80))
+            leader = cluster.nodes[cluster.leader("orders")]
+            must("the epoch rises", epoch_of(leader.kafka, "orders") > lost)
             for asked in common, lost:
-                with WireClient(leader.address) as client:
+                with WireClient(leader.kafka) as client:
                     found = client.call_partition(OFFSET_FOR_LEADER_EPOCH, 4, "orders", epoch=asked)
                 must("the earlier epochs end where the logs part", (found.error, found.end) == (0, 10), found)
             until("the members of the topic's groups are removed", lambda: UNKNOWN_MEMBER_ID == try_call(
-                coordinator_of(stale.address, "watch"), HEARTBEAT, 0, **member.identity).error)
+                coordinator_of(stale.kafka, "watch"), HEARTBEAT, 0, **member.identity).error)
             reader.resume(held)
             missing = {each.encode() for each in numbered("new", 80)}
 

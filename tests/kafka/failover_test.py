@@ -18,8 +18,9 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from support.checks import TIMEOUT, must, say, until  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 from support.fetching import Pin, cached_npm  # noqa: E402
-from support.kafka_brokers import KafkaCluster, audit_passes, create_topic, kafka_cluster, produce, read_partition  # noqa: E402
+from support.kafka_brokers import Cluster, audit_passes, create_topic, produce, read_partition  # noqa: E402
 
 HERE = Path(__file__).resolve().parent
 KAFKAJS = Pin("kafkajs", "2.2.4", "c814f61afbb2b42e314a5e17780475e6a15aa47bbd33b126b81123e69b02a6f6")
@@ -53,17 +54,17 @@ class Process:
 
 
 class Client:
-    def __init__(self, name: str, cluster: KafkaCluster, cache: Path, cleanup: contextlib.ExitStack) -> None:
+    def __init__(self, name: str, cluster: Cluster, cache: Path, cleanup: contextlib.ExitStack) -> None:
         self.name, self.cluster, self.cache, self.cleanup = name, cluster, cache, cleanup
         self.sent = self.started = 0
-        create_topic(cluster.address, name, PARTITIONS)
+        create_topic(cluster.kafka, name, PARTITIONS)
         self.producer = self.start("produce")
         self.members = [self.start("consume"), self.start("consume")]
 
     def start(self, role: str, *more: str) -> Process:
-        words = [role, self.cluster.address, self.name, *more]
+        words = [role, self.cluster.kafka, self.name, *more]
         if self.name == "kcat":
-            command = ["kcat", "-E", "-b", self.cluster.address, "-X", "reconnect.backoff.max.ms=1000",
+            command = ["kcat", "-E", "-b", self.cluster.kafka, "-X", "reconnect.backoff.max.ms=1000",
                        *KCAT[role].format(self.name, *more).split()]
         elif self.name == "kafkajs":
             command = ["node", str(HERE / "kafkajs_client.js"), str(cached_npm(KAFKAJS, self.cache)), *words]
@@ -97,16 +98,16 @@ def send_until(what: str, clients: list[Client], condition: Callable[[Client], b
     until(what, lambda: not lagging(), details=lagging)
 
 
-def clients_go_on_while_each_node_is_dead(cluster: KafkaCluster, clients: list[Client]) -> None:
+def clients_go_on_while_each_node_is_dead(cluster: Cluster, clients: list[Client]) -> None:
     send_until("both members get records", clients, lambda each: all(member.values() for member in each.members))
-    for node in cluster.addresses:
+    for node in cluster.nodes:
         cluster.await_in_sync()
         for client in clients * KEYS:
             client.send()
-        cluster.act("kill", node)
+        cluster.kill(node)
         goals = {each: each.sent + KEYS for each in clients}
         send_until(f"new records arrive without node {node}", clients, lambda each: each.has_consumed(goals[each]))
-        cluster.act("start", node)
+        cluster.start(node)
         say(f"all clients went on without node {node}")
     for client in clients:
         client.producer.finish()
@@ -116,7 +117,7 @@ def clients_go_on_while_each_node_is_dead(cluster: KafkaCluster, clients: list[C
 
 
 def the_log_has_each_record_in_order(client: Client) -> None:
-    logs = [[int(each.value()) for each in read_partition(client.cluster.address, client.name, number)]
+    logs = [[int(each.value()) for each in read_partition(client.cluster.kafka, client.name, number)]
             for number in range(PARTITIONS)]
     if client.name == "kafka-python":  # it has no idempotent producer
         logs = [list(dict.fromkeys(each)) for each in logs]
@@ -124,17 +125,17 @@ def the_log_has_each_record_in_order(client: Client) -> None:
     must(f"{client.name} has them in order", all(log and log == sorted(log) for log in logs), logs)
 
 
-def groups_resume_at_their_commits(cluster: KafkaCluster, clients: list[Client]) -> None:
+def groups_resume_at_their_commits(cluster: Cluster, clients: list[Client]) -> None:
     later = range(10**6, 10**6 + PARTITIONS)
     for client in clients:
-        produce(cluster.address, client.name, [{"value": str(each), "partition": each % PARTITIONS} for each in later])
+        produce(cluster.kafka, client.name, [{"value": str(each), "partition": each % PARTITIONS} for each in later])
     for member in [each.start("consume") for each in clients]:
         until(f"{member.name} gets the new records", lambda: set(member.values()) >= set(later))
         must(f"{member.name} gets no others", set(member.stop()) == set(later), member.values())
 
 
 def a_time_finds_its_record(client: Client) -> None:
-    log = read_partition(client.cluster.address, client.name)
+    log = read_partition(client.cluster.kafka, client.name)
     time = log[len(log) // 2].timestamp()[1]
     expected = next(int(each.value()) for each in log if each.timestamp()[1] >= time)
     found = client.start("seek", str(time)).finish()
@@ -147,12 +148,12 @@ def main() -> None:
     parser.add_argument("--cache", type=Path, required=True, help="where kafkajs is kept")
     parser.add_argument("--clients", nargs="+", choices=NAMES, default=NAMES)
     options = parser.parse_args()
-    with kafka_cluster(options.bin) as cluster, contextlib.ExitStack() as cleanup:
+    with a_cluster(options.bin) as cluster, contextlib.ExitStack() as cleanup:
         clients = [Client(name, cluster, options.cache, cleanup) for name in options.clients]
         clients_go_on_while_each_node_is_dead(cluster, clients)
         leader = cluster.leader(clients[0].name)
-        cluster.act("kill", leader)
-        cluster.act("start", leader)
+        cluster.kill(leader)
+        cluster.start(leader)
         cluster.await_in_sync()
         for client in clients:
             the_log_has_each_record_in_order(client)

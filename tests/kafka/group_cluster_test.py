@@ -2,7 +2,6 @@
 """Kafka's groups keep their positions through a restore, failovers, and the loss of ZooKeeper's data."""
 import argparse
 import contextlib
-import shutil
 import struct
 import time
 from pathlib import Path
@@ -12,8 +11,10 @@ from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest  # typ
 from group_clients import Member, await_shares, committed, fill, listed_groups, outsider
 from raw_client import RawClient
 from support.checks import must, say, until
-from support.kafka_brokers import KafkaCluster, KafkaNode, audit_passes, create_topic, try_commit, work_folder
-from support.local_cluster import ZOOKEEPER
+from support.cluster import work_folder
+from support.kafka_brokers import Cluster, audit_passes, coordinator, create_topic, try_commit
+from support.programs import Node
+from support.zookeeper import ZOOKEEPER
 
 GROUP = "night shift"  # not a Waybill name, so only its record knows it
 LEADER_NOT_AVAILABLE, LOAD_IN_PROGRESS = 5, 14
@@ -22,16 +23,16 @@ LEADER_NOT_AVAILABLE, LOAD_IN_PROGRESS = 5, 14
 def restore_from_the_future(binaries: Path, machine_faults: Path, work: Path) -> None:
     """The source's clock is a day ahead, and so are the fences of its commits."""
     (work / "clock").write_bytes(struct.pack("q", 86_400_000))
-    node = KafkaNode(binaries, work)
+    node = Node.within(binaries, work, listeners=["kafka"])
     node.command[:0] = ["env", f"LD_PRELOAD={machine_faults}", f"WAYBILL_CLOCK_SHIFT={work / 'clock'}"]
     try:
         node.start()
-        create_topic(node.address, "old")
-        fill(node.address, "old")
-        with Member(node.address, GROUP, "old") as member:
+        create_topic(node.kafka, "old")
+        fill(node.kafka, "old")
+        with Member(node.kafka, GROUP, "old") as member:
             member.commit(4)
             node.waybill.call("backup", "run", work / "backup")
-        node.waybill.call("restore", work / "backup", "--into", work / "cluster" / "node-1")
+        node.waybill.call("restore", work / "backup", "--into", work / "node-1")
     finally:
         node.kill_if_alive()
 
@@ -51,40 +52,40 @@ def await_brokers(address: str, count: int) -> None:
     until(f"{address} lists {count} brokers", are_listed)
 
 
-def no_node_resets_a_position_before_the_adoption(cluster: KafkaCluster) -> None:
+def no_node_resets_a_position_before_the_adoption(cluster: Cluster) -> None:
     """Only node 1 has the restored replicas."""
-    for address in cluster.addresses.values():
+    for address in cluster.addresses("kafka").values():
         await_brokers(address, 3)
     end = time.monotonic() + 33  # for 30 s after its start, a node doubts every unknown topic
 
     def has_held_throughout() -> bool:
         is_last = time.monotonic() > end
-        for address in cluster.addresses.values():
+        for address in cluster.addresses("kafka").values():
             check_awaits_adoption(address)
         return is_last
     until("the answers outlast the nodes' start", has_held_throughout)
-    cluster.act("stop", "1")
-    await_brokers(cluster.addresses["2"], 2)
-    check_awaits_adoption(cluster.addresses["2"])
-    cluster.act("start", "1")
-    for address in cluster.addresses.values():
+    cluster.stop("1")
+    await_brokers(cluster.nodes["2"].kafka, 2)
+    check_awaits_adoption(cluster.nodes["2"].kafka)
+    cluster.start("1")
+    for address in cluster.addresses("kafka").values():
         await_brokers(address, 3)
 
 
-def a_restored_group_continues(cluster: KafkaCluster) -> None:
+def a_restored_group_continues(cluster: Cluster) -> None:
     cluster.call("cluster", "adopt", "--yes")
-    group = until("the group is listed by its id", lambda: listed_groups(cluster.address).get(GROUP))
+    group = until("the group is listed by its id", lambda: listed_groups(cluster.kafka).get(GROUP))
     must("it has no members", (group.state, group.protocol_type) == ("Empty", "consumer"))
-    must("it has its position", committed(cluster.address, GROUP, "old") == [4])
-    with outsider(cluster.address, GROUP) as client:
+    must("it has its position", committed(cluster.kafka, GROUP, "old") == [4])
+    with outsider(cluster.kafka, GROUP) as client:
         until("it commits despite the clocks", lambda: try_commit(client, "old", [0], 6))
-    must("the commit is stored", committed(cluster.address, GROUP, "old") == [6])
+    must("the commit is stored", committed(cluster.kafka, GROUP, "old") == [6])
 
 
-def members_outlive_coordinators(cluster: KafkaCluster) -> None:
-    create_topic(cluster.address, "orders", 3)
-    fill(cluster.address, "orders", 3)
-    with Member(cluster.address, GROUP, "orders") as one, Member(cluster.address, GROUP, "orders") as two:
+def members_outlive_coordinators(cluster: Cluster) -> None:
+    create_topic(cluster.kafka, "orders", 3)
+    fill(cluster.kafka, "orders", 3)
+    with Member(cluster.kafka, GROUP, "orders") as one, Member(cluster.kafka, GROUP, "orders") as two:
         await_shares(3, one, two)
         revoked = one.revoked + two.revoked
 
@@ -96,55 +97,54 @@ def members_outlive_coordinators(cluster: KafkaCluster) -> None:
         def leaders_count_both() -> bool:
             return [part["consumers"] for each in cluster.objects("group", "list", "orders")
                     for part in each["partitions"]] == [2] * 3
-        for offset, how in enumerate(("kill", "stop")):
+        for offset, how in enumerate((cluster.kill, cluster.stop)):
             cluster.await_in_sync()
-            owner = cluster.coordinator(GROUP)
-            cluster.act(how, owner)
+            owner = coordinator(cluster, GROUP)
+            how(owner)
             commit(offset)
-            cluster.act("start", owner)
+            cluster.start(owner)
         cluster.await_in_sync()
         until("every leader counts the members", leaders_count_both)
         say("ZooKeeper is away, and comes back empty")
-        cluster.act("kill", ZOOKEEPER)
+        cluster.kill(ZOOKEEPER)
         commit(5)
-        shutil.rmtree(cluster.directory / ZOOKEEPER / "data" / "version-2")
-        cluster.act("start", ZOOKEEPER)
-        with Member(cluster.address, GROUP, "orders") as three:  # it joins only once the record is back
+        cluster.replace_zookeeper()
+        with Member(cluster.kafka, GROUP, "orders") as three:  # it joins only once the record is back
             await_shares(3, one, two, three)
             must("no position is reset", until("it reads", lambda: three.poll().read)[0][1] == 5, three.read)
             for each in one, two, three:
                 each.commit(7)
-    must("commits are stored", committed(cluster.address, GROUP, "orders", 3) == [7] * 3)
+    must("commits are stored", committed(cluster.kafka, GROUP, "orders", 3) == [7] * 3)
 
 
-def a_partition_without_a_leader_keeps_its_position(cluster: KafkaCluster) -> None:
+def a_partition_without_a_leader_keeps_its_position(cluster: Cluster) -> None:
     cluster.call("topic", "create", "lone", "--partitions", "1", "--replicas", "1", "--allow-single-replica", "--keep", "1h")
-    fill(cluster.address, "lone")
-    with outsider(cluster.address, "patient") as client:
+    fill(cluster.kafka, "lone")
+    with outsider(cluster.kafka, "patient") as client:
         until("it commits", lambda: try_commit(client, "lone", [0], 6))
     leader = cluster.leader("lone")
-    cluster.act("kill", leader)
-    with Member(cluster.address, "patient", "lone") as member, Member(cluster.address, "new", "lone") as new:
+    cluster.kill(leader)
+    with Member(cluster.kafka, "patient", "lone") as member, Member(cluster.kafka, "new", "lone") as new:
         await_shares(1, member)
         await_shares(1, new)
-        cluster.act("start", leader)
+        cluster.start(leader)
         must("it continues at its commit", until("it reads", lambda: member.poll().read)[0] == (0, 6), member.read)
         until("the partition gets the new group", lambda: len(cluster.objects("group", "list", "lone")) == 2)
 
 
-def a_commit_that_fails_in_one_partition_fails_in_all(cluster: KafkaCluster) -> None:
+def a_commit_that_fails_in_one_partition_fails_in_all(cluster: Cluster) -> None:
     cluster.call("topic", "create", "spread", "--partitions", "3", "--replicas", "1", "--allow-single-replica")
     leaders = {cluster.leader("spread", each) for each in range(3)}
     must("the topic has several leaders", len(leaders) > 1, leaders)
-    with outsider(cluster.address, "partial") as consumer:
+    with outsider(cluster.kafka, "partial") as consumer:
         until("it commits", lambda: try_commit(consumer, "spread", [0, 1, 2], 0))
-    owner = cluster.coordinator("partial")
+    owner = coordinator(cluster, "partial")
     stopped = min(leaders - {owner})
-    cluster.act("stop", stopped)
-    with RawClient(cluster.addresses[owner]) as client:
+    cluster.stop(stopped)
+    with RawClient(cluster.nodes[owner].kafka) as client:
         found = client.ask(OffsetCommitRequest[2]("partial", -1, "", -1, [("spread", [(each, 0, "") for each in range(3)])]))
     must("librdkafka would repeat it", [code for _, code in found.topics[0][1]] == [LOAD_IN_PROGRESS] * 3, found)
-    cluster.act("start", stopped)
+    cluster.start(stopped)
 
 
 def main() -> None:
@@ -154,8 +154,7 @@ def main() -> None:
     options = parser.parse_args()
     with work_folder() as work:
         restore_from_the_future(options.bin, options.machine_faults.resolve(), work)
-        cluster = KafkaCluster(options.bin, work)
-        with cluster:
+        with Cluster(options.bin, work) as cluster:
             for case in (no_node_resets_a_position_before_the_adoption, a_restored_group_continues, members_outlive_coordinators,
                          a_partition_without_a_leader_keeps_its_position, a_commit_that_fails_in_one_partition_fails_in_all):
                 say(case.__name__.replace("_", " "))

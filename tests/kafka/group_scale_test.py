@@ -15,13 +15,14 @@ import kafka  # type: ignore[import]
 from kafka.protocol.admin import CreateTopicsRequest  # type: ignore[import]
 
 from group_clients import fill
-from own_cluster import OwnCluster, own_cluster, run_each
+from starting import Cluster, own_cluster, run_each, start_brokers
 from support.checks import must, say, until
-from support.kafka_brokers import KafkaNode, audit_passes, consumer, create_topic, kafka_node, read_partition, take, try_commit
+from support.kafka_brokers import audit_passes, consumer, create_topic, kafka_node, read_partition, take, try_commit
+from support.programs import Node
 from wire_client import (ASSIGNMENT, DELETE_GROUPS, DESCRIBE_GROUPS, HEARTBEAT, LEAVE_GROUP, LIST_GROUPS, OFFSET_FETCH,
                          SYNC_GROUP, Codec, WireClient, WireMember)
 
-RECORDS = "/waybill/kafka/groups"
+RECORDS = "kafka/groups"
 NO_DELAY = "--kafka.rebalance-delay=1ms"
 POLICY_VIOLATION, GROUP_MAX_SIZE_REACHED = 44, 81
 
@@ -49,12 +50,11 @@ def a_large_group_has_a_small_record_and_outlives_its_coordinator(binaries: Path
     topics = [f"warehouse.public.stock_table_{number:04}" for number in range(300)]
     places = [(topic, partition) for topic in topics for partition in range(4)]
     with own_cluster(binaries, 1, NO_DELAY, "--coordinator.session-timeout=10s") as cluster, contextlib.ExitStack() as cleanup:
-        cluster.start()
-        with WireClient(cluster.address) as client:
+        with WireClient(cluster.kafka) as client:
             found = client.ask(CreateTopicsRequest[3]([(each, 4, -1, [], []) for each in topics], 120_000, False))
         must("the topics are created", not any(each[1] for each in found.topic_errors), found.topic_errors[:3])
         cluster.leader(topics[-1])
-        members = [cleanup.enter_context(WireMember(cluster.address, "sink", topics)) for _ in range(1000)]
+        members = [cleanup.enter_context(WireMember(cluster.kafka, "sink", topics)) for _ in range(1000)]
         leader = join_together(members)
         must("the leader gets every subscription", [each.metadata for each in leader.members] == [members[0].subscription] * 1000)
         shares = {each.member: Codec().write(ASSIGNMENT, {"topics": [
@@ -70,9 +70,9 @@ def a_large_group_has_a_small_record_and_outlives_its_coordinator(binaries: Path
         say(f"  the record has {size} bytes")
         must("the record has at most 64 KiB besides its topics", 0 < size <= (64 << 10) + sum(len(each) + 1 for each in topics))
         cleanup.close()
-        cluster.nodes[0].stop()
-        cluster.start()
-        with WireClient(cluster.address) as client:
+        cluster.stop("1")
+        start_brokers(cluster)
+        with WireClient(cluster.kafka) as client:
             codes = collections.Counter(client.call_coordinator(HEARTBEAT, 0, **each.identity).error for each in members)
         must("after a restart, all are still members of that generation", list(codes) == [0], codes)
 
@@ -100,22 +100,22 @@ def check_all_offsets_at_once(address: str, numbers: range) -> None:
             must("each request for all topics gets its offsets", (found.error, offsets) == (0, [("prices", number % 10)]), found)
 
 
-def check_idle_groups(cluster: OwnCluster, numbers: range, new: str) -> None:
-    with contextlib.closing(consumer(cluster.address, f"kafka-{new}")) as reader:
+def check_idle_groups(cluster: Cluster, numbers: range, new: str) -> None:
+    with contextlib.closing(consumer(cluster.kafka, f"kafka-{new}")) as reader:
         reader.subscribe(["prices"])
         take(reader, 10)
         until("a new Kafka group commits", lambda: try_commit(reader, "prices", [0], 10))
     read = cluster.call("consume", "prices", "--group", f"native-{new}", "--max", "10").split()
     must("a new native group reads", read == [str(each) for each in range(10)], read)
-    with WireClient(cluster.address) as client:
+    with WireClient(cluster.kafka) as client:
         for number in numbers[::7]:
             found = client.position(f"cache-{number}", "prices")
             must(f"group {number} has its position", found.offset == number % 10, found)
         listed = {each.group for each in client.call_coordinator(LIST_GROUPS, 0).groups if each.group.startswith("cache-")}
     wrong = listed ^ {f"cache-{each}" for each in numbers}
     must("ListGroups has the idle groups", not wrong, (len(wrong), sorted(wrong)[:5]))
-    check_all_offsets_at_once(cluster.address, numbers[::len(numbers) // 30 | 1][:30])
-    must("their unread records are kept", len(read_partition(cluster.address, "prices")) == 10)
+    check_all_offsets_at_once(cluster.kafka, numbers[::len(numbers) // 30 | 1][:30])
+    must("their unread records are kept", len(read_partition(cluster.kafka, "prices")) == 10)
     audit_passes(cluster)
 
 
@@ -124,27 +124,26 @@ def idle_groups_keep_their_positions_and_lock_nobody_out(binaries: Path, count: 
     groups_max = count // 2
     with own_cluster(binaries, 1, NO_DELAY, f"--kafka.groups-max={groups_max}", f"--delivery.groups-max={count // 20}",
                      "--partitions.retention-interval=200ms", "--coordinator.session-timeout=10s") as cluster:
-        cluster.start()
         cluster.call("topic", "create", "prices")  # without --keep, so only the groups keep its records
-        fill(cluster.address, "prices")
-        use_once(cluster.address, range(1))
+        fill(cluster.kafka, "prices")
+        use_once(cluster.kafka, range(1))
         with ThreadPoolExecutor(7) as pool:
-            list(pool.map(functools.partial(use_once, cluster.address), [range(first, count, 7) for first in range(1, 8)]))
+            list(pool.map(functools.partial(use_once, cluster.kafka), [range(first, count, 7) for first in range(1, 8)]))
         until("at most half of kafka.groups-max have a record",
               lambda: len(cluster.zookeeper.children(RECORDS)) <= groups_max // 2,
               details=lambda: len(cluster.zookeeper.children(RECORDS)))
         check_idle_groups(cluster, range(count), "first")
-        with WireClient(cluster.address) as client:
+        with WireClient(cluster.kafka) as client:
             for group in "cache-0", "cache-1", f"cache-{count - 1}":
                 found = client.call(DELETE_GROUPS, 0, groups=[group]).groups[0]
                 must("an idle group is deleted", found.error == 0, found)
                 must("with its position", client.position(group, "prices").offset == -1)
-        cluster.nodes[0].stop()
-        cluster.start()
+        cluster.stop("1")
+        start_brokers(cluster)
         check_idle_groups(cluster, range(2, count - 1), "second")
 
 
-def check_is_reported(node: KafkaNode, setting: str) -> None:
+def check_is_reported(node: Node, setting: str) -> None:
     until(f"an alarm names {setting}", lambda: setting in node.waybill.try_call("alarms", "--json")[1],
           details=lambda: node.waybill.try_call("alarms"))
     until("so does the log", lambda: setting in (node.work / "node.log").read_text())
@@ -152,11 +151,11 @@ def check_is_reported(node: KafkaNode, setting: str) -> None:
 
 def limits_count_groups_with_members_and_are_reported(binaries: Path) -> None:
     with kafka_node(binaries, NO_DELAY, "--kafka.groups-max=2", "--kafka.members-max=1") as node, \
-            WireClient(node.address) as client, contextlib.ExitStack() as cleanup:
-        create_topic(node.address, "orders")
+            WireClient(node.kafka) as client, contextlib.ExitStack() as cleanup:
+        create_topic(node.kafka, "orders")
         codes = [client.commit(f"idle-{number}", "orders", 0) for number in range(10)]
         must("groups without members do not count", not any(codes), codes)
-        one, two, extra, third = (cleanup.enter_context(WireMember(node.address, group, ["orders"]))
+        one, two, extra, third = (cleanup.enter_context(WireMember(node.kafka, group, ["orders"]))
                                   for group in ("one", "two", "two", "third"))
         must("two groups get members", (codes := [one.join_alone(), two.join_alone()]) == [0, 0], codes)
         must("a further member is refused", (code := extra.join_alone()) == GROUP_MAX_SIZE_REACHED, code)
@@ -168,8 +167,8 @@ def limits_count_groups_with_members_and_are_reported(binaries: Path) -> None:
 
 
 def a_partition_holds_fifty_times_as_many_groups_with_positions(binaries: Path) -> None:
-    with kafka_node(binaries, "--delivery.groups-max=2") as node, WireClient(node.address) as client:
-        create_topic(node.address, "orders")
+    with kafka_node(binaries, "--delivery.groups-max=2") as node, WireClient(node.kafka) as client:
+        create_topic(node.kafka, "orders")
         codes = [client.commit(f"early-{number}", "orders", 0) for number in range(10)]
         must("Kafka's groups with a position do not count", not any(codes), codes)
         node.waybill.call("group", "set", "orders", "native")
@@ -177,7 +176,7 @@ def a_partition_holds_fifty_times_as_many_groups_with_positions(binaries: Path) 
         must("the partition holds 100 groups in all", codes == [0] * 89 + [POLICY_VIOLATION], codes)
         must("they still commit", client.commit("early-0", "orders", 0) == 0)
     with kafka_node(binaries, "--delivery.groups-max=2") as node:
-        create_topic(node.address, "orders")
+        create_topic(node.kafka, "orders")
         statuses = [node.waybill.try_call("group", "set", "orders", f"native-{number}")[0] for number in range(3)]
         must("native groups still count", [each == 0 for each in statuses] == [True, True, False], statuses)
 
@@ -186,9 +185,9 @@ def dormant_groups_expire_once_an_expiry_is_set(binaries: Path) -> None:
     with kafka_node(binaries, "--kafka.groups-max=1") as node:
         def groups() -> list[str]:
             return sorted(each["group"] for each in node.waybill.objects("group", "list", "orders"))
-        create_topic(node.address, "orders")
+        create_topic(node.kafka, "orders")
         node.waybill.call("group", "set", "orders", "declared", "--kind", "offsets")
-        with WireClient(node.address) as client:
+        with WireClient(node.kafka) as client:
             must("a group commits", client.commit("gone by", "orders", 0) == 0)
             until("it lies dormant, under its mapped name", lambda: any(
                 each.group.startswith("kafka.gone_by.") for each in client.call_coordinator(LIST_GROUPS, 0).groups))
@@ -221,15 +220,14 @@ def kafka_python_member(address: str, topics: list[str]) -> Iterator[set[tuple[s
 
 def a_partition_without_a_leader_stops_no_other(binaries: Path) -> None:
     with own_cluster(binaries, 3) as cluster, contextlib.ExitStack() as cleanup:
-        cluster.start()
         cluster.call("topic", "create", "traces", "-p", "3", "--replicas", "1", "--allow-single-replica", "--keep", "1h")
         cluster.call("topic", "create", "orders", "--keep", "1h")
-        fill(cluster.address, "traces", 3)
-        fill(cluster.address, "orders")
+        fill(cluster.kafka, "traces", 3)
+        fill(cluster.kafka, "orders")
         stopped = cluster.leader("traces")
-        online = [("orders", 0), *(("traces", each) for each in range(3) if cluster.leader("traces", each) is not stopped)]
-        stopped.stop()
-        address = ",".join(each.address for each in cluster.nodes if each is not stopped)
+        online = [("orders", 0), *(("traces", each) for each in range(3) if cluster.leader("traces", each) != stopped)]
+        cluster.stop(stopped)
+        address = ",".join(node.kafka for name, node in cluster.nodes.items() if name != stopped)
         by_python = cleanup.enter_context(kafka_python_member(address, ["orders", "traces"]))
         by_librdkafka: set[tuple[str, int, int]] = set()
         reader = cleanup.enter_context(contextlib.closing(
@@ -244,7 +242,7 @@ def a_partition_without_a_leader_stops_no_other(binaries: Path) -> None:
         def counts() -> str:
             return f"librdkafka has {len(by_librdkafka)} records, and kafka-python {len(by_python)}"
         until("new members read the partitions that have a leader", lambda: have_read(online), details=counts)
-        cluster.start()
+        start_brokers(cluster)
         until("they get the others when those return",
               lambda: have_read([("orders", 0), *(("traces", each) for each in range(3))]), details=counts)
 

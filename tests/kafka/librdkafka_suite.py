@@ -22,8 +22,9 @@ from confluent_kafka.admin import AdminClient  # type: ignore[import]
 
 sys.dont_write_bytecode = True
 from support.checks import must, say, until  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 from support.fetching import Pin, cached_npm, step  # noqa: E402
-from support.kafka_brokers import KafkaCluster, audit_passes, kafka_cluster  # noqa: E402
+from support.kafka_brokers import Cluster, audit_passes  # noqa: E402
 
 PACKAGE = Pin("node-rdkafka", "3.6.1", "148f7e7b65c510314c70762d8f1be052c8fe1fdf03a128e6c78083a729a57a30")
 EXPECTED = Path(__file__).with_name("librdkafka_expected.txt")
@@ -74,12 +75,12 @@ def list_runs(source: Path) -> list[Run]:
     return runs
 
 
-def configure(cluster: KafkaCluster, scenario: str) -> None:
-    for address in cluster.addresses.values():  # librdkafka fails its requests to a broker that another does not list
+def configure(cluster: Cluster, scenario: str) -> None:
+    for address in cluster.addresses("kafka").values():  # librdkafka fails its requests to a broker that another does not list
         until(f"{address} lists all nodes",
-              lambda: len(AdminClient({"bootstrap.servers": address}).list_topics(timeout=60).brokers) == len(cluster.addresses))
+              lambda: len(AdminClient({"bootstrap.servers": address}).list_topics(timeout=60).brokers) == len(cluster.nodes))
     # The library would seed by the millisecond, and tests that start together would draw the same topic names.
-    settings = {"bootstrap.servers": cluster.address, "enable.random.seed": "false"}
+    settings = {"bootstrap.servers": cluster.kafka, "enable.random.seed": "false"}
     if scenario == "login":
         token = cluster.call("user", "add", "suite", "--manage", "*", "--publish", "*", "--consume", "*/*", "--token").strip()
         settings |= {"security.protocol": "sasl_plaintext", "sasl.mechanism": "PLAIN", "sasl.username": "suite",
@@ -91,7 +92,7 @@ def names_of(run: Run) -> list[str]:
     return [f"{test}.{run.case}" if run.case else test for test in run.tests]
 
 
-def execute(run: Run, source: Path, cluster: KafkaCluster, logs: Path) -> dict[str, tuple[str, str]]:
+def execute(run: Run, source: Path, cluster: Cluster, logs: Path) -> dict[str, tuple[str, str]]:
     """@returns PASSED, SKIPPED or FAILED, and the log, by the tests' names"""
     environment = {"PATH": os.environ["PATH"], "RDKAFKA_TEST_CONF": str(cluster.work / "test.conf"), "TESTS": run.tests[0][:4],
                    **({"SUBTESTS": f"{run.case}:"} if run.case else {})}
@@ -150,9 +151,9 @@ def main() -> None:
     results: dict[str, tuple[str, str]] = {}
     for scenario in sorted({run.scenario for run in runs}):
         os.environ.update(WAYBILLD_KAFKA_PARTITIONS="4", WAYBILLD_KAFKA_AUTO_CREATE=str(scenario != "noautocreate").lower())
-        with kafka_cluster(options.bin) as cluster, ThreadPoolExecutor(options.jobs) as pool:
+        with a_cluster(options.bin) as cluster, ThreadPoolExecutor(options.jobs) as pool:
             configure(cluster, scenario)
-            processes = cluster.processes()
+            processes = cluster.pids()
             chosen = [run for run in reversed(runs) if run.scenario == scenario]  # the later ones take longest
             together = [run for run in chosen if run.case not in ALONE]
             for found in pool.map(lambda run: execute(run, source, cluster, logs), together):
@@ -160,7 +161,7 @@ def main() -> None:
             for run in chosen:
                 if run.case in ALONE:
                     results |= execute(run, source, cluster, logs)
-            must("no node has ended", cluster.processes() == processes)
+            must("no node has ended", cluster.pids() == processes)
             audit_passes(cluster)
     unexpected = judge(results)
     must(f"every test ends as {EXPECTED.name} says (logs: {logs})", not unexpected, unexpected)

@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from support.checks import must, until
-from support.kafka_brokers import KafkaCluster, KafkaNode, consumer, kafka_cluster, kafka_node, take
-from support.programs import CommandLine, ask_http, in_one_line, parse_bin
+from support.cluster import a_cluster
+from support.kafka_brokers import Cluster, consumer, kafka_node, take
+from support.programs import CommandLine, Node, ask_http, in_one_line, parse_bin
 
 OPTIONS = {"partitioner": "murmur2", "fetch_ignores_times": True, "kafka_configs": {"cleanup.policy": "compact,delete"}}
 
@@ -30,13 +31,12 @@ def group_of(waybill: CommandLine) -> Any:
     return waybill.objects("group", "describe", "prices", "billing")[0]
 
 
-def listed_everywhere(cluster: KafkaCluster, path: str) -> list[Any]:
+def listed_everywhere(cluster: Cluster, path: str) -> list[Any]:
     """@returns the items of an HTTP list, from all nodes"""
-    return [item for each in cluster.objects("cluster", "list", "--dir", cluster.directory) if each["http_address"]
-            for item in json.loads(ask_http(each["http_address"], path)[1])["items"]]
+    return [item for address in cluster.addresses("http").values() for item in json.loads(ask_http(address, path)[1])["items"]]
 
 
-def sets_options(cluster: KafkaCluster) -> None:
+def sets_options(cluster: Cluster) -> None:
     cluster.call("topic", "create", "prices", "--partitioner", "murmur2", "--keep", "36500d", "--kafka-config", "segment.ms=9")
     cluster.call("topic", "set", "prices", "--fetch-ignores-times", "--kafka-config", "segment.ms=",
                  "--kafka-config", "cleanup.policy=compact,delete")
@@ -50,7 +50,7 @@ def sets_options(cluster: KafkaCluster) -> None:
     until("every node lists them", lambda: sum(map(has_options, listed_everywhere(cluster, "/v1/topics"))) == 3)
 
 
-def shows_a_kafka_group(cluster: KafkaCluster) -> None:
+def shows_a_kafka_group(cluster: Cluster) -> None:
     def counts() -> list[int]:
         """What each node tells over RPC and HTTP."""
         rows = listed_everywhere(cluster, "/v1/groups")
@@ -60,7 +60,7 @@ def shows_a_kafka_group(cluster: KafkaCluster) -> None:
         return [each["consumers"] for each in rows]
 
     cluster.call("publish", "prices", lines=range(5))
-    with contextlib.closing(consumer(cluster.address, "billing")) as reader:
+    with contextlib.closing(consumer(cluster.kafka, "billing")) as reader:
         reader.subscribe(["prices"])
         records = take(reader, 3)
         must("nothing is committed yet", group_of(cluster)["partitions"][0]["committed"] is None)
@@ -75,7 +75,7 @@ def shows_a_kafka_group(cluster: KafkaCluster) -> None:
     must("also as text", "(kind offsets): billing" in cluster.call("group", "list", "prices"))
 
 
-def applies_definitions(cluster: KafkaCluster, node: KafkaNode) -> None:
+def applies_definitions(cluster: Cluster, node: Node) -> None:
     exported = json.loads(cluster.call("definitions", "export"))
     topic, file = exported["topics"][0], node.work / "definitions.json"
     del topic["replicas"], topic["min_in_sync"]
@@ -95,7 +95,7 @@ def applies_definitions(cluster: KafkaCluster, node: KafkaNode) -> None:
     must("the other options can", not now["fetch_ignores_times"] and not now["kafka_configs"], now)
 
 
-def restores(cluster: KafkaCluster, node: KafkaNode) -> None:
+def restores(cluster: Cluster, node: Node) -> None:
     archive = node.work / "archive"
     cluster.call("backup", "run", archive)
     sources: list[list[str | Path]] = [[archive], ["--from-cluster", cluster.environment["WAYBILL_SERVERS"]]]
@@ -107,19 +107,16 @@ def restores(cluster: KafkaCluster, node: KafkaNode) -> None:
         check_topic(node.waybill, f"after a restore from {source}")
 
 
-def survives_an_empty_zookeeper(cluster: KafkaCluster) -> None:
-    processes = [*cluster.addresses, "zookeeper"]
-    for each in processes:
-        cluster.act("kill", each)
-    shutil.rmtree(cluster.directory / "zookeeper" / "data")
-    for each in reversed(processes):
-        cluster.act("start", each)
+def survives_an_empty_zookeeper(cluster: Cluster) -> None:
+    cluster.kill()
+    cluster.replace_zookeeper()
+    cluster.start()
     until("all nodes are up", lambda: cluster.try_call("node", "list", "--json")[1].count('"up"') == 3)
     cluster.call("cluster", "adopt", "--yes")
     check_topic(cluster, "after an adoption")
 
 
-def hands_the_group_back(cluster: KafkaCluster) -> None:
+def hands_the_group_back(cluster: Cluster) -> None:
     consume = ("consume", "prices", "--group", "billing", "--max", "2")
     status, said = cluster.try_call(*consume)
     must("a native consumer is told what to do", status == 1 and "--kind leases" in in_one_line(said), said)
@@ -129,7 +126,7 @@ def hands_the_group_back(cluster: KafkaCluster) -> None:
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with kafka_cluster(binaries) as cluster, kafka_node(binaries) as node:
+    with a_cluster(binaries) as cluster, kafka_node(binaries) as node:
         sets_options(cluster)
         shows_a_kafka_group(cluster)
         applies_definitions(cluster, node)

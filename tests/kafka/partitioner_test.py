@@ -12,8 +12,8 @@ import pika  # type: ignore[import]
 from kafka.partitioner.default import murmur2  # type: ignore[import]
 
 from support.checks import TIMEOUT, must, until
-from support.kafka_brokers import KafkaNode, audit_passes, create_topic, kafka_node, produce
-from support.programs import free_port, parse_bin
+from support.kafka_brokers import audit_passes, create_topic, kafka_node, produce
+from support.programs import Node, free_port, parse_bin
 
 PARTITIONS = 7
 KEYS = ["größe-0123456789"[:length] for length in range(1, 17)]
@@ -24,7 +24,7 @@ def lines_for(route: str) -> list[str]:
     return [f"{key}\t{route}" for key in KEYS]
 
 
-def publish_with_commands(node: KafkaNode) -> None:
+def publish_with_commands(node: Node) -> None:
     call = node.waybill.call
     call("publish", "orders", "--key-field", "1", lines=lines_for("native"))
     call("publish", "orders", "--key-field", "1", "--producer", "file", lines=lines_for("numbered"))
@@ -55,7 +55,7 @@ def publish_over_amqp(address: str) -> None:
                 channel.basic_publish(exchange, to, line.encode(), pika.BasicProperties(headers={"waybill-key": key}))
 
 
-def publish_from_outbox(node: KafkaNode) -> None:
+def publish_from_outbox(node: Node) -> None:
     file = node.work / "shop.db"
     node.waybill.call("outbox", "create", file)
     with contextlib.closing(sqlite3.connect(file, timeout=TIMEOUT, isolation_level=None)) as database:
@@ -71,8 +71,8 @@ def publish_from_outbox(node: KafkaNode) -> None:
 def main() -> None:
     amqp, http = f"127.0.0.1:{free_port()}", f"127.0.0.1:{free_port()}"
     with kafka_node(parse_bin(__doc__), f"--amqp.listen={amqp}", f"--http.listen={http}") as node:
-        create_topic(node.address, "orders", PARTITIONS)
-        produce(node.address, "orders", [{"key": key, "value": f"{key}\tkafka"} for key in KEYS], {"partitioner": "murmur2"})
+        create_topic(node.kafka, "orders", PARTITIONS)
+        produce(node.kafka, "orders", [{"key": key, "value": f"{key}\tkafka"} for key in KEYS], {"partitioner": "murmur2"})
         publish_with_commands(node)
         publish_over_http(http)
         publish_over_amqp(amqp)

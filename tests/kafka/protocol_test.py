@@ -13,8 +13,8 @@ from kafka.protocol.produce import ProduceRequest  # type: ignore[import]
 from raw_client import RawClient, batch, frame, frame_of, framed, producing
 
 from support.checks import must, until
-from support.kafka_brokers import KafkaNode, kafka_node, read_partition, run_cases, values_of
-from support.programs import ask_http, free_port, parse_bin
+from support.kafka_brokers import kafka_node, read_partition, run_cases, values_of
+from support.programs import Node, ask_http, free_port, parse_bin
 
 HTTP = f"127.0.0.1:{free_port()}"
 
@@ -33,8 +33,8 @@ def end_of(client: RawClient, topic: str, version: int = 1) -> int:
     return int(client.ask(OffsetRequest[version](-1, *[0] * (version >= 2), [(topic, [(0, -1)])])).topics[0][1][0][3])
 
 
-def classic_versions_have_the_fields_that_a_client_expects(node: KafkaNode) -> None:
-    with RawClient(node.address) as client:
+def classic_versions_have_the_fields_that_a_client_expects(node: Node) -> None:
+    with RawClient(node.kafka) as client:
         client.sendall(frame(18, 99, b"unknown"))
         newer = client.response(admin.ApiVersionRequest[0]())
         must("a newer client is told the versions", newer.error_code == 35 and (18, 0, 4) in newer.api_versions, newer)
@@ -54,12 +54,12 @@ def classic_versions_have_the_fields_that_a_client_expects(node: KafkaNode) -> N
     must("the metrics count it", counted == [5, 5, 3, 32], counted)
 
 
-def pipelined_requests_take_effect_and_are_answered_in_order(node: KafkaNode) -> None:
+def pipelined_requests_take_effect_and_are_answered_in_order(node: Node) -> None:
     requests = [MetadataRequest[1](["ordered"]), fetching("ordered", 0, wait_ms=100)]
     for number in range(100):
         requests += [producing("ordered", batch(b"%d" % number)), producing("absent", batch(b"x"))]
     requests.append(fetching("ordered", 100))
-    with RawClient(node.address) as client:
+    with RawClient(node.kafka) as client:
         client.sendall(b"".join(frame_of(each, number) for number, each in enumerate(requests)))
         client.sendall(frame_of(requests[0], -1))
         client.shutdown(socket.SHUT_WR)
@@ -68,21 +68,21 @@ def pipelined_requests_take_effect_and_are_answered_in_order(node: KafkaNode) ->
     must("each batch has its own answer", found[1:-1] == [each for n in range(100) for each in ((0, n), (3, -1))], found)
 
 
-def batches_without_acks_outlive_their_connection(node: KafkaNode) -> None:
-    with RawClient(node.address) as client:
+def batches_without_acks_outlive_their_connection(node: Node) -> None:
+    with RawClient(node.kafka) as client:
         client.metadata("unanswered")
-        with RawClient(node.address) as hasty:
+        with RawClient(node.kafka) as hasty:
             hasty.metadata()
             hasty.sendall(b"".join(frame_of(producing("unanswered", batch(b"%d" % n), acks=0)) for n in range(200)))
         until("all are stored", lambda: end_of(client, "unanswered") == 200)
-        must("in order", values_of(read_partition(node.address, "unanswered")) == [(n, str(n)) for n in range(200)])
+        must("in order", values_of(read_partition(node.kafka, "unanswered")) == [(n, str(n)) for n in range(200)])
         client.sendall(frame_of(producing("absent", batch(b"x"), acks=0)))
         must("a failure closes the connection", client.is_closed_by_node())
 
 
-def a_bad_batch_fails_alone(node: KafkaNode) -> None:
+def a_bad_batch_fails_alone(node: Node) -> None:
     good = batch(b"good")
-    with RawClient(node.address) as client:
+    with RawClient(node.kafka) as client:
         client.metadata("mixed")
         partitions = [(0, good[:-1] + b"?"), (0, None), (9, good), (-1, good), *[(0, good)] * 40]
         found = client.ask(ProduceRequest[7](None, -1, 60_000, [("mixed", partitions), ("no name", [(0, good)])]))
@@ -95,13 +95,13 @@ def a_bad_batch_fails_alone(node: KafkaNode) -> None:
         until("a new topic of that name does", lambda: client.metadata("mixed") and client.produce("mixed", good) == (0, 0))
 
 
-def sequences_and_ids_hold_across_a_crash(node: KafkaNode) -> None:
-    with RawClient(node.address) as client:
+def sequences_and_ids_hold_across_a_crash(node: Node) -> None:
+    with RawClient(node.kafka) as client:
         before, producer = client.metadata("once"), client.producer_id()
         must("the first batch is stored", client.produce("once", batch(b"a", producer, 0, 0)) == (0, 0))
     node.kill()
     node.start()
-    with RawClient(node.address) as client:
+    with RawClient(node.kafka) as client:
         must("the cluster is the same", client.metadata("once") == before)
         must("producer ids rise", client.producer_id() > producer)
         found = [client.produce("once", batch(b"a", producer, *each)) for each in ((0, 0), (0, 1), (0, 3), (1, 0), (0, 2))]
@@ -109,9 +109,9 @@ def sequences_and_ids_hold_across_a_crash(node: KafkaNode) -> None:
              found == [(0, 0), (0, 1), (45, -1), (0, 2), (47, -1)], found)
 
 
-def a_gap_behind_a_retriable_refusal_is_retriable(node: KafkaNode) -> None:
+def a_gap_behind_a_retriable_refusal_is_retriable(node: Node) -> None:
     """After error 45, librdkafka would send stored batches again under a new epoch."""
-    with RawClient(node.address) as client, RawClient(node.address) as other:
+    with RawClient(node.kafka) as client, RawClient(node.kafka) as other:
         producer = client.producer_id()
         first, second = (batch(b"a", producer, 0, sequence) for sequence in (0, 1))
         must("the first batch comes before its topic", client.produce("late", first) == (3, -1))
@@ -124,7 +124,7 @@ def a_gap_behind_a_retriable_refusal_is_retriable(node: KafkaNode) -> None:
         must("a connection without a refusal is told of the gap", other.produce("late", beyond) == (45, -1))
 
 
-def a_bad_request_closes_its_own_connection_with_one_line(node: KafkaNode) -> None:
+def a_bad_request_closes_its_own_connection_with_one_line(node: Node) -> None:
     cases = [(frame(999, 0, b"", name="two\nlines"), 'API 999 version 0 of Kafka client "two?lines" is not supported'),
              (frame(1, 3, b""), "Fetch version 3"),
              (frame(3, 1, struct.pack(">i", 2**31 - 1)), 'Metadata version 1 of Kafka client "raw" is malformed'),
@@ -137,11 +137,11 @@ def a_bad_request_closes_its_own_connection_with_one_line(node: KafkaNode) -> No
              (struct.pack(">i", -1), "kafka.request-bytes-max"),
              (b"GET / HTTP/1.1\r\n\r\n", "kafka.request-bytes-max")]
     good = producing("bystander", batch(b"good"))
-    with RawClient(node.address) as bystander, open(node.work / "node.log") as log:
+    with RawClient(node.kafka) as bystander, open(node.work / "node.log") as log:
         bystander.metadata("bystander")
         log.read()
         for sent, logged in cases:
-            with RawClient(node.address) as client:
+            with RawClient(node.kafka) as client:
                 client.sendall(frame_of(good) + sent + frame_of(good))
                 client.response(good)
                 must("the connection closes after the earlier response", client.is_closed_by_node(), logged)
@@ -151,21 +151,21 @@ def a_bad_request_closes_its_own_connection_with_one_line(node: KafkaNode) -> No
     must("they are counted", metric("waybill_kafka_bad_requests") == len(cases))
 
 
-def a_login_that_has_begun_must_succeed(node: KafkaNode) -> None:
+def a_login_that_has_begun_must_succeed(node: Node) -> None:
     for mechanism, version, code, then in (("GSSAPI", 1, 33, b""), ("PLAIN", 1, 0, frame_of(MetadataRequest[1]([]))),
                                            ("PLAIN", 0, 0, framed(b"\0\0")), ("SCRAM-SHA-256", 0, 0, framed(b"nonsense"))):
-        with RawClient(node.address) as client:
+        with RawClient(node.kafka) as client:
             found = client.ask(admin.SaslHandShakeRequest[version](mechanism))
             must("the mechanisms are listed", found.error_code == code and "PLAIN" in found.enabled_mechanisms, found)
             client.sendall(then)
             must("the connection closes", client.is_closed_by_node(), mechanism)
 
 
-def large_requests_wait_for_memory_and_give_it_back(node: KafkaNode) -> None:
+def large_requests_wait_for_memory_and_give_it_back(node: Node) -> None:
     large = batch(bytes(600_000))
-    with RawClient(node.address) as client, concurrent.futures.ThreadPoolExecutor() as pool:
+    with RawClient(node.kafka) as client, concurrent.futures.ThreadPoolExecutor() as pool:
         client.metadata("large")
-        stalled = [RawClient(node.address) for _ in range(20)]
+        stalled = [RawClient(node.kafka) for _ in range(20)]
         for each in stalled:
             each.sendall(struct.pack(">ihh", 8 << 20, 0, 7) + bytes(200))
         until("some wait", lambda: metric("waybill_connections_blocked") > 0)
@@ -179,8 +179,8 @@ def large_requests_wait_for_memory_and_give_it_back(node: KafkaNode) -> None:
         "waybill_kafka_connections", "waybill_connections_blocked", 'waybill_memory_pool_used_bytes{pool="publishes"}'))))
 
 
-def a_connection_that_is_opened_ahead_of_its_use_stays(node: KafkaNode) -> None:
-    with RawClient(node.address) as early, RawClient(node.address) as silent:
+def a_connection_that_is_opened_ahead_of_its_use_stays(node: Node) -> None:
+    with RawClient(node.kafka) as early, RawClient(node.kafka) as silent:
         early.ask(admin.ApiVersionRequest[0]())
         must("a silent one ends after net.login-timeout", silent.is_closed_by_node())
         must("the other is served", early.metadata().brokers)

@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from support.checks import must, say, until
-from support.kafka_brokers import work_folder
+from support.cluster import work_folder
 from support.programs import Word, free_port
 
 VERSION = "2.3.1"

@@ -8,8 +8,8 @@ import sys
 
 sys.dont_write_bytecode = True
 from support.checks import must, until  # noqa: E402
-from support.kafka_brokers import KafkaNode, kafka_node, run_cases  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.kafka_brokers import kafka_node, run_cases  # noqa: E402
+from support.programs import Node, parse_bin  # noqa: E402
 
 CONFIGURATION = """
 global(workDirectory="{work}")
@@ -22,10 +22,10 @@ action(type="omfile" file="{work}/rsyslog.log")
 """
 
 
-def rsyslog_creates_its_topic_and_fills_it(node: KafkaNode) -> None:
+def rsyslog_creates_its_topic_and_fills_it(node: Node) -> None:
     lines = [f"line {number}" for number in range(1000)]
     (node.work / "input.txt").write_text("\n".join(lines) + "\n")
-    (node.work / "rsyslog.conf").write_text(CONFIGURATION.format(work=node.work, address=node.address))
+    (node.work / "rsyslog.conf").write_text(CONFIGURATION.format(work=node.work, address=node.kafka))
     with subprocess.Popen(["/usr/sbin/rsyslogd", "-n", "-iNONE", "-f", node.work / "rsyslog.conf"]) as rsyslog:
         try:
             until("the topic exists", lambda: node.waybill.objects("topic", "list"))

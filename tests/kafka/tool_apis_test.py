@@ -11,9 +11,9 @@ from kafka.protocol.produce import ProduceRequest  # type: ignore[import]
 
 from raw_client import batch
 from support.checks import TIMEOUT, must, until
-from support.kafka_brokers import (KafkaNode, consumer, create_topic, delete_records, kafka_node, next_event, produce,
-                                   read_partition, run_cases)
-from support.programs import parse_bin
+from support.kafka_brokers import (consumer, create_topic, delete_records, kafka_node, next_event, produce, read_partition,
+                                   run_cases)
+from support.programs import Node, parse_bin
 from wire_client import API_VERSIONS, DESCRIBE_PRODUCERS, LIST_OFFSETS, METADATA, PRODUCE, Api, WireClient, records_batch
 
 ACL = "type:i8=1 name:str pattern:i8@1=1 principal:str host:str operation:i8=1 permission:i8=1"  # 1 matches any
@@ -53,18 +53,18 @@ def now_ms() -> int:
     return time.time_ns() // 1_000_000
 
 
-def the_apis_are_listed(node: KafkaNode) -> None:
-    with WireClient(node.address) as client:
+def the_apis_are_listed(node: Node) -> None:
+    with WireClient(node.kafka) as client:
         listed = {each.key: (each.first, each.last) for each in client.call(API_VERSIONS, 0).apis}
     must("with their versions", [listed.get(key) for key in (23, 35, 61)] == [(0, 4), (0, 4), (0, 0)], listed)
     must("so are those for ACLs", {29, 30, 31} <= listed.keys(), listed)
 
 
-def log_directories_have_the_sizes_of_partitions(node: KafkaNode) -> None:
-    create_topic(node.address, "sized", 2)
-    create_topic(node.address, "other")
-    produce(node.address, "sized", [{"value": random.Random(n).randbytes(10_000), "partition": 1} for n in range(10)])
-    with WireClient(node.address) as client:
+def log_directories_have_the_sizes_of_partitions(node: Node) -> None:
+    create_topic(node.kafka, "sized", 2)
+    create_topic(node.kafka, "other")
+    produce(node.kafka, "sized", [{"value": random.Random(n).randbytes(10_000), "partition": 1} for n in range(10)])
+    with WireClient(node.kafka) as client:
         def sizes(version: int, topics: Any) -> dict[tuple[str, int], int]:
             (found,) = client.call(DESCRIBE_LOG_DIRS, version, topics=topics).directories
             must("the directory is the node's", (found.error, found.path) == (0, str(node.work / "data")), found)
@@ -79,9 +79,9 @@ def log_directories_have_the_sizes_of_partitions(node: KafkaNode) -> None:
             must("a request can name partitions", list(found) == [("sized", 1)], found)
 
 
-def producers_are_described(node: KafkaNode) -> None:
-    create_topic(node.address, "written", 2)
-    with WireClient(node.address) as client:
+def producers_are_described(node: Node) -> None:
+    create_topic(node.kafka, "written", 2)
+    with WireClient(node.kafka) as client:
         first, second = client.producer_id(), client.producer_id()
         for records in (records_batch([b"a"] * 3, 0, first, 0), records_batch([b"b"] * 2, 0, first, 3),
                         batch(b"c", second, 2, 0), batch(b"without a producer")):
@@ -100,9 +100,9 @@ def settings_of(client: WireClient, version: int, kind: int, name: str, **fields
     return {each.name: each for each in found.configs}
 
 
-def settings_have_types_and_synonyms(node: KafkaNode) -> None:
-    create_topic(node.address, "tuned", 1, {"retention.ms": "3600000"})
-    with WireClient(node.address) as client:
+def settings_have_types_and_synonyms(node: Node) -> None:
+    create_topic(node.kafka, "tuned", 1, {"retention.ms": "3600000"})
+    with WireClient(node.kafka) as client:
         broker = str(client.metadata().brokers[0][0])
         for kind, name, types in (TOPIC, "tuned", TOPIC_SETTINGS), (BROKER, broker, BROKER_SETTINGS):
             for version in range(1, 5):
@@ -111,7 +111,7 @@ def settings_have_types_and_synonyms(node: KafkaNode) -> None:
                 must("synonyms come only on request", not any(each.synonyms for each in found.values()))
                 wrong = [found[each] for each in types if version >= 3 and found[each].type != types[each]]
                 must("they have Kafka's types", not wrong, wrong)
-        must("the listener is the node's", found["advertised.listeners"].value.endswith(f"://{node.address}"), found)
+        must("the listener is the node's", found["advertised.listeners"].value.endswith(f"://{node.kafka}"), found)
         must("so is the id", found["broker.id"].value == broker, found["broker.id"])
         found = settings_of(client, 4, TOPIC, "tuned", synonyms=True)
     own = found["retention.ms"].synonyms[0]
@@ -120,9 +120,9 @@ def settings_have_types_and_synonyms(node: KafkaNode) -> None:
          "log.cleanup.policy" in [each.name for each in found["cleanup.policy"].synonyms], found["cleanup.policy"])
 
 
-def described_settings_can_be_sent_back(node: KafkaNode) -> None:
+def described_settings_can_be_sent_back(node: Node) -> None:
     """Tools change one setting by sending all."""
-    with WireClient(node.address) as client:
+    with WireClient(node.kafka) as client:
         def values() -> dict[str, str]:
             return {name: each.value for name, each in settings_of(client, 4, TOPIC, "tuned").items()}
         wanted = values() | {"compression.type": "lz4"}
@@ -131,10 +131,10 @@ def described_settings_can_be_sent_back(node: KafkaNode) -> None:
         must("only that one changes", values() == wanted, values())
 
 
-def a_topic_can_have_the_time_of_the_append(node: KafkaNode) -> None:
-    create_topic(node.address, "created")
-    create_topic(node.address, "appended", 1, {"message.timestamp.type": "LogAppendTime"})
-    with WireClient(node.address) as client:
+def a_topic_can_have_the_time_of_the_append(node: Node) -> None:
+    create_topic(node.kafka, "created")
+    create_topic(node.kafka, "appended", 1, {"message.timestamp.type": "LogAppendTime"})
+    with WireClient(node.kafka) as client:
         must("by default, Produce has no time", client.call_partition(PRODUCE, 7, "created", records=batch(b"x")).time == -1)
         times: list[int] = []
         for version in 3, 7, 9:
@@ -146,22 +146,22 @@ def a_topic_can_have_the_time_of_the_append(node: KafkaNode) -> None:
                               (times[2] + 1, (-1, -1))):
             found = client.call_partition(LIST_OFFSETS, 5, "appended", time=asked)
             must(f"ListOffsets finds {wanted} for the time {asked}", (found.offset, found.time) == wanted, found)
-    stamps = [each.timestamp() for topic in ("created", "appended") for each in read_partition(node.address, topic)]
+    stamps = [each.timestamp() for topic in ("created", "appended") for each in read_partition(node.kafka, topic)]
     must("consumers see the type and the time",
          stamps == [(TIMESTAMP_CREATE_TIME, 1000), *((TIMESTAMP_LOG_APPEND_TIME, each) for each in sorted(times * 2))], stamps)
 
 
-def produce_has_the_start_of_the_log(node: KafkaNode) -> None:
-    produce(node.address, "trimmed", ["x"] * 5)
-    with WireClient(node.address) as client:
+def produce_has_the_start_of_the_log(node: Node) -> None:
+    produce(node.kafka, "trimmed", ["x"] * 5)
+    with WireClient(node.kafka) as client:
         for start in 0, 3:
-            delete_records(node.address, "trimmed", start)
+            delete_records(node.kafka, "trimmed", start)
             found = [client.call_partition(PRODUCE, each, "trimmed", records=batch(b"x")).log_start for each in range(5, 10)]
             must(f"it is {start}", found == [start] * 5, found)
 
 
-def kafkas_internal_topics_are_never_created(node: KafkaNode) -> None:
-    with WireClient(node.address) as client:
+def kafkas_internal_topics_are_never_created(node: Node) -> None:
+    with WireClient(node.kafka) as client:
         for name in "__consumer_offsets", "__transaction_state":
             found = client.call(METADATA, 9, topics=[{"name": name}], create=True).topics[0]
             must("Metadata has an error", found.error not in (0, 5) and not found.partitions, found)
@@ -181,19 +181,19 @@ def check_acls_cannot_change(client: WireClient) -> None:
                  [each.error != 0 and "waybill user" in each.message for each in results] == [True] * 2, results)
 
 
-def without_users_there_are_no_acls(node: KafkaNode) -> None:
-    with WireClient(node.address) as client:
+def without_users_there_are_no_acls(node: Node) -> None:
+    with WireClient(node.kafka) as client:
         codes = [client.call(DESCRIBE_ACLS, version).error for version in range(4)]
         must("security is disabled", codes == [SECURITY_DISABLED] * 4, codes)
         check_acls_cannot_change(client)
 
 
-def grants_are_shown_as_acls(node: KafkaNode) -> None:
+def grants_are_shown_as_acls(node: Node) -> None:
     node.waybill.call("user", "add", "shop", "--token", "--publish", "orders", "--publish", "logs.*")
     node.waybill.call("user", "add", "billing", "--token", "--consume", "orders/billing")
     shop = {("User:shop", "orders", LITERAL, WRITE), ("User:shop", "logs.", PREFIXED, WRITE)}
     billing = {("User:billing", "orders", LITERAL, READ)}
-    with WireClient(node.address) as client:
+    with WireClient(node.kafka) as client:
         def allowed(version: int, **wanted: Any) -> set[tuple[str, str, int, int]]:
             found = client.call(DESCRIBE_ACLS, version, **wanted)
             must("ACLs are described", found.error == 0, found)
@@ -208,12 +208,12 @@ def grants_are_shown_as_acls(node: KafkaNode) -> None:
         must("or a topic", allowed(3, type=TOPIC, name="logs.", pattern=PREFIXED) == {("User:shop", "logs.", PREFIXED, WRITE)})
 
 
-def a_monitor_gets_offsets_but_no_records(node: KafkaNode) -> None:
-    produce(node.address, "watched", ["a", "b"])
+def a_monitor_gets_offsets_but_no_records(node: Node) -> None:
+    produce(node.kafka, "watched", ["a", "b"])
     token = node.waybill.objects("user", "add", "exporter", "--token", "--monitor", "watched")[0]["token"]
     login = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "sasl.username": "exporter",
              "sasl.password": token, "log_level": 0}
-    with contextlib.closing(consumer(node.address, "billing", login)) as exporter:
+    with contextlib.closing(consumer(node.kafka, "billing", login)) as exporter:
         found = exporter.get_watermark_offsets(TopicPartition("watched", 0), TIMEOUT)
         must("it gets the start and the end", found == (0, 2), found)
         exporter.assign([TopicPartition("watched", 0, 0)])
@@ -221,30 +221,30 @@ def a_monitor_gets_offsets_but_no_records(node: KafkaNode) -> None:
         must("it cannot fetch", error and error.code() == TOPIC_AUTHORIZATION_FAILED, error)
 
 
-def codes_around_the_size_limit(node: KafkaNode) -> list[int]:
+def codes_around_the_size_limit(node: Node) -> list[int]:
     """The limit is on a batch as it is sent, compressed or not."""
     fitting = batch(bytes(2000))
-    create_topic(node.address, "small", 1, {"max.message.bytes": str(len(fitting))})
-    create_topic(node.address, "unlimited")
-    with WireClient(node.address) as client:
+    create_topic(node.kafka, "small", 1, {"max.message.bytes": str(len(fitting))})
+    create_topic(node.kafka, "unlimited")
+    with WireClient(node.kafka) as client:
         return [client.produce(topic, records)[0] for topic, records in (
             ("small", fitting), ("small", batch(bytes(2001))), ("small", records_batch([bytes(50_000)], 1)),
             ("unlimited", batch(bytes(2001))))]
 
 
-def the_size_limit_has_no_effect_by_default(node: KafkaNode) -> None:
+def the_size_limit_has_no_effect_by_default(node: Node) -> None:
     must("all batches are stored", (codes := codes_around_the_size_limit(node)) == [0] * 4, codes)
 
 
-def the_size_limit_is_enforced_on_request(node: KafkaNode) -> None:
+def the_size_limit_is_enforced_on_request(node: Node) -> None:
     must("a larger batch is refused", (codes := codes_around_the_size_limit(node)) == [0, MESSAGE_TOO_LARGE, 0, 0], codes)
 
 
-def a_refused_batch_does_not_end_its_request(node: KafkaNode) -> None:
-    create_topic(node.address, "narrow", 1, {"max.message.bytes": "100"})
-    create_topic(node.address, "wide")
+def a_refused_batch_does_not_end_its_request(node: Node) -> None:
+    create_topic(node.kafka, "narrow", 1, {"max.message.bytes": "100"})
+    create_topic(node.kafka, "wide")
     request = ProduceRequest[7](None, -1, 60_000, [(topic, [(0, batch(bytes(200)))]) for topic in ("narrow", "wide")])
-    with WireClient(node.address) as client:
+    with WireClient(node.kafka) as client:
         for offset in range(5):  # the later ones find the settings known
             found = [partitions[0][1:3] for _, partitions in client.ask(request).topics]
             must("the other batch is answered once it is stored", found == [(MESSAGE_TOO_LARGE, -1), (0, offset)], found)

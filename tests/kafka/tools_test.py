@@ -11,14 +11,14 @@ import time
 from confluent_kafka import TopicPartition  # type: ignore[import]
 
 from support.checks import TIMEOUT, must
-from support.kafka_brokers import KafkaNode, audit_passes, consumer, create_topic, kafka_node, produce, take
-from support.programs import in_one_line, parse_bin, read_directory
+from support.kafka_brokers import audit_passes, consumer, create_topic, kafka_node, produce, take
+from support.programs import Node, in_one_line, parse_bin, read_directory
 
 
-def traces_a_record(node: KafkaNode) -> None:
-    create_topic(node.address, "orders")
-    produce(node.address, "orders", ["one", "two", "three"])
-    with contextlib.closing(consumer(node.address, "billing", {"client.id": "till-7"})) as reader:
+def traces_a_record(node: Node) -> None:
+    create_topic(node.kafka, "orders")
+    produce(node.kafka, "orders", ["one", "two", "three"])
+    with contextlib.closing(consumer(node.kafka, "billing", {"client.id": "till-7"})) as reader:
         reader.subscribe(["orders"])
         take(reader, 3)
         reader.commit(asynchronous=False)
@@ -26,21 +26,21 @@ def traces_a_record(node: KafkaNode) -> None:
     for words in ("waybill-kafka.", "producer epoch 0, sequence 1", "till-7", "committed offset 3"):
         must(f"the trace says {words}", words in trace, trace)
     node.waybill.call("publish", "orders", "--deliver-at", "1h", lines=["later"])
-    produce(node.address, "orders", ["behind it"])
+    produce(node.kafka, "orders", ["behind it"])
     _, why = node.waybill.try_call("group", "why", "orders", "billing")
     must("`group why` names the message that holds the group up", "orders/0/3" in why, why)
 
 
-def finds_unordered_times(node: KafkaNode) -> None:
+def finds_unordered_times(node: Node) -> None:
     """The records take several retention marks, and the node restarts, so that those come from a checkpoint."""
     draw = random.Random(1)
     now = int(time.time() * 1000)
     times = [now + (number - 300) * 10_000 + draw.randrange(-900_000, 900_000) for number in range(600)]
-    create_topic(node.address, "times")
-    produce(node.address, "times", [{"value": bytes(10_000), "timestamp": each} for each in times], {"batch.num.messages": 7})
+    create_topic(node.kafka, "times")
+    produce(node.kafka, "times", [{"value": bytes(10_000), "timestamp": each} for each in times], {"batch.num.messages": 7})
     node.stop()
     node.start()
-    with contextlib.closing(consumer(node.address, "unused")) as reader:
+    with contextlib.closing(consumer(node.kafka, "unused")) as reader:
         for wanted in [1, max(times), max(times) + 1, *draw.sample(times, 60)]:
             expected = next((offset for offset, each in enumerate(times) if each >= wanted), -1)
             found = reader.offsets_for_times([TopicPartition("times", 0, wanted)], TIMEOUT)[0].offset

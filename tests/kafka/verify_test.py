@@ -5,8 +5,9 @@ import json
 from typing import Any
 
 from support.checks import must, until
-from support.kafka_brokers import KafkaCluster, KafkaNode, create_topic, kafka_cluster, kafka_node, produce
-from support.programs import parse_bin
+from support.cluster import a_cluster
+from support.kafka_brokers import Cluster, create_topic, kafka_node, produce
+from support.programs import Node, parse_bin
 
 
 def line_of(record: Any) -> str:
@@ -15,7 +16,7 @@ def line_of(record: Any) -> str:
     return f"{record.topic()}/{record.partition()}/{record.offset()} {digest}"
 
 
-def each_line_gets_its_verdict(cluster: KafkaCluster, lines: list[str]) -> None:
+def each_line_gets_its_verdict(cluster: Cluster, lines: list[str]) -> None:
     digest = lines[0].split()[1]
     faults = [(f"orders/0/1 {'0' * 64}", "different"), (f"orders/0/999999 {digest}", "unknown"),
               (f"orders/9/0 {digest}", "unknown"), (f"missing/0/0 {digest}", "unknown"),
@@ -29,7 +30,7 @@ def each_line_gets_its_verdict(cluster: KafkaCluster, lines: list[str]) -> None:
     must("the faults fail the command", status == 1 and summary["not_proved"] == len(faults), summary)
 
 
-def files_are_read_as_people_save_them(cluster: KafkaCluster, lines: list[str]) -> None:
+def files_are_read_as_people_save_them(cluster: Cluster, lines: list[str]) -> None:
     text = "\n".join(lines[::5000])
     file = cluster.work / "delivered records.csv"
     for content in (
@@ -45,12 +46,12 @@ def files_are_read_as_people_save_them(cluster: KafkaCluster, lines: list[str]) 
     must("receipts cannot be mixed in", cluster.try_call("verify", "--records", file, "--file", file)[0] == 2)
 
 
-def a_deleted_record_is_dropped(node: KafkaNode) -> None:
+def a_deleted_record_is_dropped(node: Node) -> None:
     node.waybill.call("topic", "create", "brief")
-    first = line_of(produce(node.address, "brief", ["first"])[0])
+    first = line_of(produce(node.kafka, "brief", ["first"])[0])
 
     def is_dropped() -> bool:
-        produce(node.address, "brief", 4 * [b"x" * 500_000])
+        produce(node.kafka, "brief", 4 * [b"x" * 500_000])
         node.waybill.call("consume", "brief", "--group", "g", "--max", "4")
         return node.waybill.call("verify", "--records", "-", lines=[first]).startswith("dropped")
     until("the record's space is reclaimed", is_dropped)
@@ -58,11 +59,11 @@ def a_deleted_record_is_dropped(node: KafkaNode) -> None:
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with kafka_cluster(binaries) as cluster:
-        create_topic(cluster.address, "orders", 3)
+    with a_cluster(binaries) as cluster:
+        create_topic(cluster.kafka, "orders", 3)
         cluster.await_in_sync()
         records = [{"key": f"id{n}" if n % 7 else None, "value": f"paid {n}" if n % 5 else None} for n in range(12_000)]
-        lines = [line_of(each) for each in produce(cluster.address, "orders", records,
+        lines = [line_of(each) for each in produce(cluster.kafka, "orders", records,
                                                    {"compression.type": "zstd", "batch.num.messages": 300})]
         each_line_gets_its_verdict(cluster, lines)
         files_are_read_as_people_save_them(cluster, lines)

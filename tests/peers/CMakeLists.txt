@@ -6,7 +6,7 @@ waybill_label(peers_table LABELS peers)
 add_test(NAME peers_charts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/charts_test.py)
 waybill_label(peers_charts LABELS peers)
 add_test(NAME peers_costs
-         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/local_cluster_test.py)
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/costs_test.py)
 waybill_label(peers_costs LABELS peers)
 
 # What `scale` measures an interceptor with.

@@ -1,9 +1,7 @@
-"""A node and a cluster with the Kafka listener, and what tests do with python3-confluent-kafka again and again."""
+"""A node with the Kafka listener, and what tests do with python3-confluent-kafka again and again."""
 import contextlib
 import socket
 import struct
-import sys
-import tempfile
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Any
@@ -12,82 +10,24 @@ import confluent_kafka  # type: ignore[import]
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[import]
 
 from support.checks import TIMEOUT, must, say, until
-from support.local_cluster import ZOOKEEPER, LocalCluster
-from support.programs import CommandLine, Node, free_port
+from support.cluster import Cluster, work_folder
+from support.programs import CommandLine, Node
 
 Options = dict[str, Any]  # librdkafka's
 
 
-class KafkaNode(Node):
-    """`address` is its Kafka listener, and `waybill` the command line for it."""
-
-    def __init__(self, binaries: Path, work: Path, *flags: str) -> None:
-        port = free_port()
-        self.work = work
-        self.address = f"127.0.0.1:{free_port()}"
-        super().__init__(binaries, work / "data", port, work / "node.log", f"--kafka.listen={self.address}", *flags)
-        self.waybill = CommandLine(binaries, port)
-
-    def start(self) -> None:
-        super().start()
-        self.waybill.call("topic", "list")  # once it answers, it listens everywhere
-
-
-class KafkaCluster(LocalCluster):
-    """`addresses` has the Kafka listeners by the nodes' numbers, and `address` all of them with commas."""
-
-    def await_answer(self) -> None:
-        super().await_answer()
-        self.work = self.directory.parent
-        self.addresses: dict[str, str] = {
-            each["name"]: each["kafka"] for each in self.objects("cluster", "list", "--dir", self.directory)
-            if each["name"] != ZOOKEEPER}
-        self.address = ",".join(self.addresses.values())
-
-    def leader(self, topic: str, partition: int = 0) -> str:
-        """@returns the node's number, once all replicas are in sync"""
-        return str(self.await_in_sync()[topic, partition]["leader"].rsplit("-", 1)[-1])
-
-    def coordinator(self, group: str) -> str:
-        """@returns the number of the node that lists the group, which must exist"""
-        admin = AdminClient({"bootstrap.servers": self.address})
-        port = until(f"a node lists {group}", lambda: admin.list_groups(group, timeout=TIMEOUT))[0].broker.port
-        return next(number for number, address in self.addresses.items() if address.endswith(f":{port}"))
-
-
 @contextlib.contextmanager
-def work_folder() -> Iterator[Path]:
-    """A temporary folder. If the test fails, the ends of the nodes' logs in it are shown."""
-    with tempfile.TemporaryDirectory(prefix="waybill-kafka-") as folder:
-        try:
-            yield Path(folder)
-        except BaseException:
-            for log in sorted(each for pattern in ("*.log", "cluster/*.log", "cluster/*/*.log")
-                              for each in Path(folder).glob(pattern)):
-                print(f"--- {log.relative_to(folder)}\n{log.read_text(errors='replace')[-2500:]}", file=sys.stderr)
-            raise
-
-
-@contextlib.contextmanager
-def kafka_node(binaries: Path, *flags: str) -> Iterator[KafkaNode]:
+def kafka_node(binaries: Path, *flags: str) -> Iterator[Node]:
     """A started node with an empty directory, which must stop cleanly afterwards."""
-    with work_folder() as work:
-        node = KafkaNode(binaries, work, *flags)
-        try:
-            node.start()
-            yield node
-            node.stop()
-        finally:
-            node.kill_if_alive()
+    with work_folder() as work, Node.within(binaries, work, *flags, listeners=["kafka"]) as node:
+        yield node
 
 
-@contextlib.contextmanager
-def kafka_cluster(binaries: Path) -> Iterator[KafkaCluster]:
-    """Three started nodes."""
-    with work_folder() as work:
-        cluster = KafkaCluster(binaries, work)
-        with cluster:
-            yield cluster
+def coordinator(cluster: Cluster, group: str) -> str:
+    """@returns the name of the node that lists the group, which must exist"""
+    admin = AdminClient({"bootstrap.servers": cluster.kafka})
+    port = until(f"a node lists {group}", lambda: admin.list_groups(group, timeout=TIMEOUT))[0].broker.port
+    return next(name for name, node in cluster.nodes.items() if node.kafka.endswith(f":{port}"))
 
 
 def audit_passes(waybill: CommandLine) -> None:
@@ -197,7 +137,7 @@ def refusal(call: Callable[[], object]) -> Any:
     must("the call is refused", False, found)
 
 
-def run_cases(node: KafkaNode, *cases: Callable[[KafkaNode], None]) -> None:
+def run_cases(node: Node, *cases: Callable[[Node], None]) -> None:
     """The audit must pass after each."""
     for case in cases:
         say(case.__name__.replace("_", " "))

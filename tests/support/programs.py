@@ -3,12 +3,10 @@ import argparse
 import contextlib
 import json
 import os
-import signal
 import socket
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.error
 import urllib.request
 from collections.abc import Iterable, Iterator
@@ -16,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from support.checks import must
+from support.processes import Process
 
 READER = Path(__file__).resolve().parent.parent / "format" / "read_data_directory.py"
 TAMPER = READER.with_name("tamper.py")
@@ -72,52 +71,61 @@ def ask_http(address: str, path: str, accept: str = "*/*") -> tuple[int, str]:
         return refused.code, refused.read().decode()
 
 
-class Node:
-    """`waybilld` with its data in `directory`; its log is appended to the file `log`."""
+class Node(Process):
+    """`waybilld` with its data in `data`. `listeners` has HOST:PORT for "amqp", "kafka", "http" or "probe".
 
-    def __init__(self, binaries: Path, directory: Word, port: int, log: Word, *flags: str) -> None:
+    As a context it is started, and must stop cleanly."""
+
+    def __init__(self, binaries: Path, data: Word, port: int, log: Word, *flags: str, host: str = "127.0.0.1",
+                 listeners: dict[str, str] | None = None) -> None:
+        self.listeners = listeners or {}
+        flags += tuple(f"--{'http.probe-listen' if name == 'probe' else f'{name}.listen'}={address}"
+                       for name, address in self.listeners.items())
         if not any(each.startswith("--http.listen=") for each in flags):
             flags += ("--http.listen=",)  # the usual port may be that of the machine's node
-        self.command: list[Word] = [binaries / "waybilld" / "waybilld", f"--node.data-dir={directory}",
-                                    f"--net.listen=127.0.0.1:{port}", *flags]
-        self.port = port
-        self.log = open(log, "ab")
-        self.process: Any = None  # a subprocess.Popen, once started
-        self.directory: Path | None = None  # where it works; None: here
+        address = f"{host}:{port}"
+        super().__init__("the node", [binaries / "waybilld" / "waybilld", f"--node.data-dir={data}", f"--net.listen={address}",
+                                      *flags], Path(log), address=address)
+        self.port, self.work = port, Path(log).parent
+        self.amqp, self.kafka, self.http = (self.listeners.get(each, "") for each in ("amqp", "kafka", "http"))
+        self.waybill = CommandLine(binaries, port, host)
+
+    @staticmethod
+    def within(binaries: Path, work: Path, *flags: str, listeners: Iterable[str]) -> "Node":
+        """A single node with free ports, and its files in `work`."""
+        return Node(binaries, work / "data", free_port(), work / "node.log", *flags,
+                    listeners={each: f"127.0.0.1:{free_port()}" for each in listeners})
 
     def start(self) -> None:
-        self.process = subprocess.Popen(self.command, stdout=self.log, stderr=self.log, cwd=self.directory)
-        deadline = time.monotonic() + 60
-        while time.monotonic() < deadline:
-            if self.process.poll() is not None:
-                sys.exit(f"the node ended with status {self.process.returncode}; see {self.log.name}")
-            try:
-                socket.create_connection(("127.0.0.1", self.port), 0.2).close()
-                return
-            except OSError:
-                time.sleep(0.02)
-        sys.exit("the node does not listen after 60 s")
-
-    def kill(self) -> None:
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
-
-    def kill_if_alive(self) -> None:
-        if self.process and self.process.poll() is None:
-            self.kill()
+        super().start()
+        if self.listeners:
+            self.waybill.call("topic", "list")  # once it answers, it listens everywhere
 
     def stop(self) -> None:
-        self.process.send_signal(signal.SIGTERM)
-        if self.process.wait(60) != 0:
-            sys.exit(f"the node did not stop cleanly: status {self.process.returncode}")
+        self.terminate()
+        if (status := self.await_end()) != 0:
+            sys.exit(f"the node did not stop cleanly: status {status}")
+
+    def __enter__(self) -> "Node":
+        self.start()
+        return self
+
+    def __exit__(self, failed: object, *_: object) -> None:
+        try:
+            if failed:
+                print(self.log.read_text(errors="replace")[-3000:], file=sys.stderr)
+            else:
+                self.stop()
+        finally:
+            self.kill_if_alive()
 
 
 class CommandLine:
     """`waybill`, as a user calls it."""
 
-    def __init__(self, binaries: Path, port: int) -> None:
+    def __init__(self, binaries: Path, port: int, host: str = "127.0.0.1") -> None:
         self.program = binaries / "waybill" / "waybill"
-        self.environment = dict(os.environ, WAYBILL_SERVERS=f"127.0.0.1:{port}")
+        self.environment = dict(os.environ, WAYBILL_SERVERS=f"{host}:{port}")
 
     def begin(self, *words: Word, **options: Any) -> subprocess.Popen[Any]:
         return subprocess.Popen([self.program, *words], env=self.environment, **options)

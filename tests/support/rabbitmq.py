@@ -1,22 +1,16 @@
 """Debian's RabbitMQ on free ports of the loopback interface, for tests that run one program on both brokers."""
 import contextlib
 import os
-import socket
 import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 from .checks import must, until
+from .processes import is_listening
 from .programs import free_port
 
 SERVER = "/usr/lib/rabbitmq/bin/rabbitmq-server"
 START_SECONDS_MAX = 180
-
-
-def is_listening(port: int) -> bool:
-    with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", port), 1):
-        return True
-    return False
 
 
 @contextlib.contextmanager
@@ -48,10 +42,11 @@ def a_rabbitmq(work: Path, *plugins: str, definitions: str = "", management_port
             process = subprocess.Popen([command], env=environment, cwd=work, stdin=subprocess.DEVNULL, stdout=log,
                                        stderr=log, start_new_session=True)
             cleanup.callback(kill_group, process)
-            until(f"{command} listens", lambda: process.poll() is not None or is_listening(its_port), START_SECONDS_MAX)
+            until(f"{command} listens", lambda: process.poll() is not None or is_listening(f"127.0.0.1:{its_port}"),
+                  START_SECONDS_MAX)
             must(f"{command} runs", process.poll() is None, (work / "rabbitmq.log").read_text(errors="replace")[-3000:])
         if management_port:
-            until("the management API listens", lambda: is_listening(management_port), START_SECONDS_MAX)
+            until("the management API listens", lambda: is_listening(f"127.0.0.1:{management_port}"), START_SECONDS_MAX)
         yield f"127.0.0.1:{port}"
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 import plyvel  # type: ignore[import]
 
 from support.checks import must, say, until
-from support.local_cluster import LocalCluster
+from support.cluster import Cluster
 from support.programs import CommandLine, parse_bin
 
 TOPICS = ("orders", "mails")
@@ -37,26 +37,26 @@ def check_messages(waybill: CommandLine, topic: str) -> None:
     must(f"{topic} has its messages", found == MESSAGES, found)
 
 
-def a_single_node_serves_its_other_partitions(cluster: LocalCluster) -> None:
+def a_single_node_serves_its_other_partitions(cluster: Cluster) -> None:
     topic = fill(cluster, 1)
-    cluster.act("stop", "1")
-    flip_a_bit(cluster.directory / "node-1", topic)
-    cluster.act("start", "1")
+    cluster.stop("1")
+    flip_a_bit(cluster.data("1"), topic)
+    cluster.start("1")
     check_messages(cluster, TOPICS[1])
     until("an alarm names the partition", lambda: "partition-offline" in cluster.try_call("alarms")[1])
-    cluster.act("stop", "1")
-    flip_a_bit(cluster.directory / "node-1", topic)
-    cluster.act("start", "1")
+    cluster.stop("1")
+    flip_a_bit(cluster.data("1"), topic)
+    cluster.start("1")
     check_messages(cluster, TOPICS[0])
 
 
-def a_cluster_replaces_the_replica(cluster: LocalCluster) -> None:
+def a_cluster_replaces_the_replica(cluster: Cluster) -> None:
     topic = fill(cluster, 3)
     cluster.await_in_sync()
-    cluster.act("stop", "1")
-    flip_a_bit(cluster.directory / "node-1", topic)
+    cluster.stop("1")
+    flip_a_bit(cluster.data("1"), topic)
     cluster.call("publish", TOPICS[0], lines=["four"])  # so that the replica is out of sync
-    cluster.act("start", "1")
+    cluster.start("1")
     cluster.await_in_sync()
     check_messages(cluster, TOPICS[0])
     until("the audit passes", lambda: cluster.audit()[0] == 0)
@@ -67,7 +67,7 @@ def main() -> None:
     for case, nodes in (a_single_node_serves_its_other_partitions, 1), (a_cluster_replaces_the_replica, 3):
         say(case.__name__.replace("_", " "))
         with tempfile.TemporaryDirectory(prefix="waybill-checkpoint-") as work, \
-                LocalCluster(binaries, Path(work), nodes) as cluster:
+                Cluster(binaries, Path(work), nodes) as cluster:
             case(cluster)
 
 

@@ -11,22 +11,23 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
+from support.zookeeper import ZOOKEEPER  # noqa: E402
 
 NUMBERS = [str(each) for each in range(200)]
 
 
-def run(cluster: LocalCluster) -> None:
+def run(cluster: Cluster) -> None:
     cluster.call("topic", "create", "orders", "--partitions", "3")
     cluster.call("group", "set", "orders", "billing")
     cluster.call("publish", "orders", lines=NUMBERS)
     cluster.await_in_sync()
-    cluster.act("kill", "3")
+    cluster.kill("3")
     cluster.call("topic", "delete", "orders", "--yes")
     cluster.call("topic", "create", "orders")
     cluster.call("publish", "orders", "--body", "new")
-    cluster.act("start", "3")
+    cluster.start("3")
     [item] = cluster.objects("trash", "list", "orders")
     hidden = "waybill.trash." + item["item"].removeprefix("topic-")
     until("the node that was away keeps its replicas", lambda: all(
@@ -36,7 +37,7 @@ def run(cluster: LocalCluster) -> None:
     cluster.call("node", "drain", "1", "--fewer-replicas")
     must("a drain moves the trash too",
          all("1" not in each["replicas"] for each in cluster.objects("topic", "describe", hidden)[0]["partitions"]))
-    cluster.act("kill", "1")
+    cluster.kill("1")
     cluster.call("trash", "restore", "orders", "--to", "old")
     got = cluster.call("consume", "old", "--group", "billing", "--max", str(len(NUMBERS)), "--idle-exit", "60s").split()
     must("every message is back", sorted(got, key=int) == NUMBERS, got)
@@ -44,22 +45,22 @@ def run(cluster: LocalCluster) -> None:
 
     cluster.call("topic", "delete", "orders", "--yes")
     cluster.call("trash", "empty", "orders")
-    cluster.act("start", "1")
+    cluster.start("1")
     until("no node keeps a replica of an unknown topic", lambda: "unknown-copy" not in cluster.try_call("alarms")[1])
     until("the books balance", lambda: cluster.audit()[0] == 0)
     say("a deleted topic outlives failures and moves")
 
 
-def an_empty_topic_stays_empty_while_its_deletion_waits(cluster: LocalCluster) -> None:
+def an_empty_topic_stays_empty_while_its_deletion_waits(cluster: Cluster) -> None:
     cluster.call("topic", "create", "empty", "--replicas", "3")
     cluster.await_in_sync()
-    cluster.act("pause", ZOOKEEPER)
+    cluster.pause(ZOOKEEPER)
     with cluster.begin("--timeout", "60s", "topic", "delete", "empty", "--yes", stdout=subprocess.DEVNULL) as deletion:
         confirmed, end = 0, time.monotonic() + 8
         while (left := end - time.monotonic()) > 0:
             time.sleep(min(left, 1))  # the outage is the fault under test
             confirmed += cluster.try_call("--timeout", "500ms", "publish", "empty", "--body", "late")[0] == 0
-        cluster.act("resume", ZOOKEEPER)
+        cluster.resume(ZOOKEEPER)
         deletion.wait()
     until("it is deleted", lambda: "unknown_topic" in cluster.try_call("topic", "delete", "empty", "--yes", "--json")[1])
     kept = sum(each["messages"] for each in cluster.objects("trash", "list") if each["topic"] == "empty")
@@ -67,14 +68,14 @@ def an_empty_topic_stays_empty_while_its_deletion_waits(cluster: LocalCluster) -
     say("an empty topic stays empty while its deletion waits")
 
 
-def a_silent_leader_is_counted_later(cluster: LocalCluster) -> None:
+def a_silent_leader_is_counted_later(cluster: Cluster) -> None:
     cluster.call("topic", "create", "unheard")
     cluster.call("publish", "unheard", lines=NUMBERS)
     leader = cluster.await_in_sync()["unheard", 0]["leader"][-1]
     other = cluster.servers[int(leader) % 3]
-    cluster.act("pause", leader)
+    cluster.pause(leader)
     cluster.call("--server", other, "topic", "delete", "unheard", "--yes")
-    cluster.act("resume", leader)
+    cluster.resume(leader)
     until("the trash has the right count", lambda: [each["messages"] for each in cluster.objects("trash", "list", "unheard")]
           == [len(NUMBERS)])
     cluster.call("trash", "empty", "unheard")
@@ -84,7 +85,7 @@ def a_silent_leader_is_counted_later(cluster: LocalCluster) -> None:
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
     with tempfile.TemporaryDirectory(prefix="waybill-deleted-") as directory:
-        with LocalCluster(binaries, Path(directory)) as cluster:
+        with Cluster(binaries, Path(directory)) as cluster:
             an_empty_topic_stays_empty_while_its_deletion_waits(cluster)
             a_silent_leader_is_counted_later(cluster)
             run(cluster)

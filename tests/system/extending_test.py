@@ -27,15 +27,14 @@ def code():
     return (ROOT / "examples" / "own_node.cpp").read_text()
 
 
-class OwnNode(programs.Node):
+def own_node(program, work, port):
     """A program with a node in it, which works in `work`, with the page's configuration."""
-
-    def __init__(self, program, work, port):
-        super().__init__(work, "own-data", port, work / "node.log")
-        (work / "own_node.ini").write_text(blocks("ini")[0])
-        self.command = [program, "--config-file=own_node.ini", f"--net.listen=127.0.0.1:{port}",
-                        "--storage.disk-free-min=0", "--delivery.dead-letters-alarm=1"]
-        self.directory = work
+    node = programs.Node(work, "own-data", port, work / "node.log")
+    (work / "own_node.ini").write_text(blocks("ini")[0])
+    node.command = [program, "--config-file=own_node.ini", f"--net.listen=127.0.0.1:{port}",
+                    "--storage.disk-free-min=0", "--delivery.dead-letters-alarm=1"]
+    node.directory = work
+    return node
 
 
 def has_line(path, words):
@@ -50,7 +49,7 @@ def has_line(path, words):
 def try_page(program, binaries, work):
     """The page's node, its commands, and what they must lead to."""
     port = programs.free_port()
-    node = OwnNode(program, work, port)
+    node = own_node(program, work, port)
     node.start()
     try:
         cli = programs.CommandLine(binaries, port)

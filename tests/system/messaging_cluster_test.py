@@ -11,23 +11,23 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
 
 COUNT = 300
 INSTANCE = ("--group", "cache", "--broadcast", "--instance", "a")
 
 
-def prepare(cluster: LocalCluster, tag: str) -> list[str]:
+def prepare(cluster: Cluster, tag: str) -> list[str]:
     return cluster.call("publish", "orders", "--tag", tag, "--prepare", "shop", "--id-from-key", "--key-field", "1",
                         lines=[f"{tag}-{each}" for each in range(COUNT)]).split()
 
 
-def drain(cluster: LocalCluster, *words: str) -> list[str]:
+def drain(cluster: Cluster, *words: str) -> list[str]:
     return sorted(cluster.call("consume", "orders", "--idle-exit", "1s", *words).split())
 
 
-def run(cluster: LocalCluster) -> None:
+def run(cluster: Cluster) -> None:
     cluster.call("topic", "create", "orders")
     leader = cluster.await_in_sync()["orders", 0]["leader"]
     cluster.call("group", "set", "orders", "shipping", "--tag", "paid")
@@ -35,7 +35,7 @@ def run(cluster: LocalCluster) -> None:
     paid, new = prepare(cluster, "paid"), prepare(cluster, "new")
     cluster.call("transaction", "commit", lines=paid[:100] + new)
     cluster.call("transaction", "rollback", lines=paid[100:200])
-    cluster.act("kill", leader)
+    cluster.kill(leader)
 
     status, said = cluster.try_call("transaction", "commit", "--json", lines=paid[:200])
     must("the new leader knows each decision", status == 1 and said.count('"already_decided"') == 100
@@ -50,13 +50,13 @@ def run(cluster: LocalCluster) -> None:
     counts = cluster.objects("group", "describe", "orders", "shipping")[0]["partitions"][0]
     must("the others are counted once each",
          [counts[each] for each in ("filtered", "rolled_back", "undecided", "ready")] == [COUNT, 150, 0, 0], counts)
-    cluster.act("start", leader)
+    cluster.start(leader)
     cluster.await_in_sync()
     until("the books balance", lambda: cluster.audit()[0] == 0)
     say("decisions, filters and instances outlive their leader")
 
 
-def a_late_partition_starts_with_the_instance(cluster: LocalCluster) -> None:
+def a_late_partition_starts_with_the_instance(cluster: Cluster) -> None:
     for topic in ("running", "returning"):
         cluster.call("topic", "create", topic, "--partitions", "3", "--replicas", "1", "--allow-single-replica")
         cluster.call("group", "set", topic, "other")
@@ -68,7 +68,7 @@ def a_late_partition_starts_with_the_instance(cluster: LocalCluster) -> None:
     for topic in ("running", "returning"):
         publish(topic, "before")
     node = cluster.partitions()["returning", 2]["leader"]
-    cluster.act("stop", node)
+    cluster.stop(node)
     until("a partition is offline", lambda: cluster.partitions()["returning", 2]["state"] != "leading")
     with cluster.begin("consume", "returning", *INSTANCE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as first:
         assert first.stderr
@@ -79,7 +79,7 @@ def a_late_partition_starts_with_the_instance(cluster: LocalCluster) -> None:
                        stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as running:
         assert running.stderr
         running.stderr.readline()  # it has subscribed
-        cluster.act("start", node)
+        cluster.start(node)
         must("a running instance gets what follows its start",
              publish("running", "after") == sorted(running.communicate()[0].split()))
     wanted = publish("returning", "after")
@@ -93,7 +93,7 @@ def main() -> None:
     binaries = parse_bin(__doc__).resolve()
     os.environ["WAYBILLD_NODE_BROADCAST_GRACE"] = "1h"
     with tempfile.TemporaryDirectory(prefix="waybill-messaging-") as directory:
-        with LocalCluster(binaries, Path(directory)) as cluster:
+        with Cluster(binaries, Path(directory)) as cluster:
             run(cluster)
             a_late_partition_starts_with_the_instance(cluster)
 

@@ -4,7 +4,6 @@ serves AMQP, and two empty nodes do not finalize an upgrade.
 
 Example: tests/system/metadata_rows_test.py --bin build/release/apps
 """
-import concurrent.futures
 import pathlib
 import shutil
 import signal
@@ -17,43 +16,22 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 from finalize_test import start_sample  # noqa: E402
 from release_samples import CURRENT, RELEASES, channel_to, format_of, versions  # noqa: E402
-from support import kafka_brokers  # noqa: E402
+from support import cluster_up, kafka_brokers  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
-from support.local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
+from support.zookeeper import ZOOKEEPER  # noqa: E402
 
 ORDERS = [f"order {number}" for number in range(100)]
 
 
-def zookeeper_data(cluster: LocalCluster) -> pathlib.Path:
-    return cluster.directory / ZOOKEEPER / "data" / "version-2"
-
-
-def act_on_all(cluster: LocalCluster, what: str, names: str) -> None:
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        list(pool.map(lambda name: cluster.act(what, name), names))
-
-
-def replace_zookeeper(cluster: LocalCluster, backup: pathlib.Path | None) -> None:
-    cluster.act("stop", ZOOKEEPER)
-    shutil.rmtree(zookeeper_data(cluster))
-    if backup:
-        shutil.copytree(backup, zookeeper_data(cluster))
-    cluster.act("start", ZOOKEEPER)
-
-
-def kafka_address(cluster: LocalCluster) -> str:
-    return next(line.split()[1] for line in cluster.log.read_text().splitlines() if line.startswith("kafka: "))
-
-
-def kafka_metadata(cluster: LocalCluster) -> Any:
-    admin = kafka_brokers.confluent_kafka.admin.AdminClient({"bootstrap.servers": kafka_address(cluster), "log_level": 0})
+def kafka_metadata(cluster: Cluster) -> Any:
+    admin = kafka_brokers.confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.kafka, "log_level": 0})
     listed = admin.list_topics(timeout=60)
     return {"cluster": listed.cluster_id, "groups": sorted(each.id for each in admin.list_groups(timeout=60))}
 
 
-def every_row(cluster: LocalCluster) -> dict[str, Any]:
+def every_row(cluster: Cluster) -> dict[str, Any]:
     """What clients see of each row."""
     nodes = cluster.objects("node", "list")
     return {"topics": {each["topic"]: each["retention"]["age_ms"] for each in cluster.objects("topic", "list")
@@ -67,7 +45,7 @@ def every_row(cluster: LocalCluster) -> dict[str, Any]:
             "kafka": kafka_metadata(cluster)}
 
 
-def write_earlier_state(cluster: LocalCluster, work: pathlib.Path) -> None:
+def write_earlier_state(cluster: Cluster, work: pathlib.Path) -> None:
     cluster.call("user", "add", "root", "--administer", "--token")
     cluster.call("user", "add", "anonymous", "--administer")
     cluster.call("user", "add", "shop", "--publish", "*")
@@ -80,7 +58,7 @@ def write_earlier_state(cluster: LocalCluster, work: pathlib.Path) -> None:
     cluster.call("backup", "run", work / "archive", "--name", "forgotten")
 
 
-def write_later_state(cluster: LocalCluster, work: pathlib.Path) -> None:
+def write_later_state(cluster: Cluster, work: pathlib.Path) -> None:
     cluster.call("user", "revoke", "shop", "leaked")
     cluster.call("topic", "set", "orders", "--retain-age", "0")
     cluster.call("publish", "orders", lines=ORDERS)
@@ -92,13 +70,13 @@ def write_later_state(cluster: LocalCluster, work: pathlib.Path) -> None:
     cluster.call("amqp", "policy", "set", "added", "^none$", '{"max-length": 2}', "--yes")
     cluster.call("backup", "forget", "forgotten")
     cluster.call("backup", "run", work / "archive", "--name", "nightly")
-    kafka_brokers.create_topic(kafka_address(cluster), "clicks")
-    kafka_brokers.produce(kafka_address(cluster), "clicks", ["click"])
-    kafka_brokers.take_and_commit(kafka_address(cluster), "readers", "clicks")
+    kafka_brokers.create_topic(cluster.kafka, "clicks")
+    kafka_brokers.produce(cluster.kafka, "clicks", ["click"])
+    kafka_brokers.take_and_commit(cluster.kafka, "readers", "clicks")
     cluster.call("node", "drain", "4")
 
 
-def await_recovery(cluster: LocalCluster, wanted: dict[str, Any], adopts: bool = False) -> None:
+def await_recovery(cluster: Cluster, wanted: dict[str, Any], adopts: bool = False) -> None:
     until("a change is recorded again", lambda: cluster.try_call("--timeout", "5s", "node", "unban", "9")[0] == 0)
     until("the nodes are in step", lambda: "unconfirmed" not in (said := cluster.try_call("alarms")[1]) and "-lost" not in said)
     if adopts:
@@ -108,24 +86,24 @@ def await_recovery(cluster: LocalCluster, wanted: dict[str, Any], adopts: bool =
 
 
 def every_row_outlives_zookeeper(binaries: pathlib.Path, work: pathlib.Path) -> None:
-    with LocalCluster(binaries, work, 4, ["partitions.retention-interval=1s"]) as cluster:
+    with Cluster(binaries, work, 4, "--partitions.retention-interval=1s") as cluster:
         write_earlier_state(cluster, work)
         cluster.await_in_sync()
-        backup = shutil.copytree(zookeeper_data(cluster), work / "zookeeper-backup")
+        cluster.zookeeper.back_up("earlier")
         write_later_state(cluster, work)
         cluster.await_in_sync()
         wanted = every_row(cluster)
         must("the later state has every row", wanted["tokens"]["shop"] == [] and wanted["backups"] == ["nightly"]
              and wanted["trash"] == ["trashed"] and "readers" in wanted["kafka"]["groups"]
              and wanted["policies"] == ["added"] and wanted["nodes"]["4"] == "draining", wanted)
-        for name, data in ("rolled back", backup), ("emptied", None):
-            replace_zookeeper(cluster, data)
+        for name, data in ("rolled back", "earlier"), ("emptied", None):
+            cluster.replace_zookeeper(data)
             await_recovery(cluster, wanted)
             say(f"running nodes restore every row of a ZooKeeper that is {name}")
-        for name, data in ("rolled back", backup), ("emptied", None):
-            act_on_all(cluster, "stop", "1234")
-            replace_zookeeper(cluster, data)
-            act_on_all(cluster, "start", "1234")
+        for name, data in ("rolled back", "earlier"), ("emptied", None):
+            cluster.stop(*cluster.nodes)
+            cluster.replace_zookeeper(data)
+            cluster.start(*cluster.nodes)
             await_recovery(cluster, wanted, adopts=True)
             say(f"so do nodes that were down when it was {name}")
         consumed = cluster.call("consume", "orders", "--group", "billing", "--idle-exit", "2s").splitlines()
@@ -136,7 +114,7 @@ def every_row_outlives_zookeeper(binaries: pathlib.Path, work: pathlib.Path) -> 
 def one_node_serves_amqp(binaries: pathlib.Path, work: pathlib.Path) -> None:
     def routes() -> bool:
         try:
-            with channel_to(cluster.amqp_addresses()["1"]) as channel:
+            with channel_to(cluster.addresses("amqp")["1"]) as channel:
                 channel.queue_declare("jobs", durable=True)
                 channel.queue_bind("jobs", "amq.direct", "job")
                 channel.basic_publish("amq.direct", "job", "one", mandatory=True)
@@ -144,14 +122,14 @@ def one_node_serves_amqp(binaries: pathlib.Path, work: pathlib.Path) -> None:
             return False
         return True
 
-    with LocalCluster(binaries, work, 1) as cluster:
+    with Cluster(binaries, work, 1) as cluster:
         until("a message to an exchange is confirmed", routes, 30)
         until("the cluster is healthy", lambda: cluster.try_call("cluster", "status")[0] == 0)
     say("a cluster of one node serves AMQP")
 
 
 def empty_nodes_finalize_nothing(binaries: pathlib.Path, work: pathlib.Path) -> None:
-    release, cluster = RELEASES["0.2.0"], Cluster(binaries, work / "cluster")
+    release, cluster = RELEASES["0.2.0"], cluster_up.Cluster(binaries, work / "cluster")
     try:
         start_sample(cluster, release, binaries)
         for name in "1", "2", "3", ZOOKEEPER:

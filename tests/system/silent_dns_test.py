@@ -16,9 +16,9 @@ import time
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say  # noqa: E402
-from support.local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
+from support.zookeeper import ZOOKEEPER  # noqa: E402
 
-ZOOKEEPER_PORT = 7420  # that of `cluster up`, which is free in the test's own network
 HTTP_PORT = 7513
 SILENCE = 70  # seconds: the check runs every 30, and waits 30 for an actor
 
@@ -49,14 +49,15 @@ def main() -> None:
         replace("/etc/resolv.conf", work, "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n")
         local_names = f"127.0.0.1 localhost {socket.gethostname()}"
         hosts = replace("/etc/hosts", work, f"{local_names} zookeeper.test\n")
-        with LocalCluster(binaries, work, 1) as cluster:
+        with Cluster(binaries, work, 1) as cluster:
+            port = cluster.zookeeper.address.split(":")[1]
             node = programs.Node(binaries, work / "data", 7511, work / "log", "--node.id=2", "--node.actor-listen=127.0.0.1:7512",
-                                 f"--http.listen=127.0.0.1:{HTTP_PORT}", f"--coordinator.servers=zookeeper.test:{ZOOKEEPER_PORT}",
-                                 f"--coordinator.secret-file={cluster.directory / 'zookeeper.secret'}")
+                                 f"--http.listen=127.0.0.1:{HTTP_PORT}", f"--coordinator.servers=zookeeper.test:{port}",
+                                 f"--coordinator.secret-file={cluster.zookeeper.secret_file}")
             try:
                 node.start()
                 hosts.write_text(f"{local_names}\n")
-                cluster.act("stop", ZOOKEEPER)
+                cluster.stop(ZOOKEEPER)
                 must("the node looks up ZooKeeper's name", b"zookeeper" in name_server.recv(512))
                 for _ in range(SILENCE):
                     time.sleep(1)

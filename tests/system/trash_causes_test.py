@@ -17,7 +17,7 @@ import pika  # type: ignore[import] # noqa: E402
 
 from support import kafka_brokers as brokers  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.kafka_brokers import KafkaCluster  # noqa: E402
+from support.cluster import Cluster, a_cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
 
 COUNT = 40
@@ -38,7 +38,7 @@ def bodies(name: str) -> list[str]:
     return [f"{name}-{each:02}" for each in range(COUNT)]
 
 
-def fill(cluster: KafkaCluster, topic: str, *group_options: str) -> Callable[[], list[str]]:
+def fill(cluster: Cluster, topic: str, *group_options: str) -> Callable[[], list[str]]:
     """@returns what reads the group `billing`"""
     cluster.call("topic", "create", topic)
     cluster.call("group", "set", topic, "audit", "--from", "latest")
@@ -48,7 +48,7 @@ def fill(cluster: KafkaCluster, topic: str, *group_options: str) -> Callable[[],
     return lambda: cluster.call("consume", topic, "--group", "billing", "--max", str(COUNT), "--idle-exit", "20s").split()
 
 
-def by_requests(cluster: KafkaCluster) -> list[Discard]:
+def by_requests(cluster: Cluster) -> list[Discard]:
     found = []
     for cause, command in (("seek", ("group", "seek", "seek", "billing", "latest")),
                            ("purge", ("topic", "purge", "purge")),
@@ -68,7 +68,7 @@ def by_requests(cluster: KafkaCluster) -> list[Discard]:
     return found + [Discard("dead-letter-purge", "letters", redrive_and_read)]
 
 
-def by_settings(cluster: KafkaCluster) -> list[Discard]:
+def by_settings(cluster: Cluster) -> list[Discard]:
     found = [Discard("filter", "filter", fill(cluster, "filter", "--tag", "Mistyped")),
              Discard("group-expired", "expiring", fill(cluster, "expiring")),
              Discard("retention", "retained", fill(cluster, "retained"),
@@ -78,14 +78,14 @@ def by_settings(cluster: KafkaCluster) -> list[Discard]:
     return found
 
 
-def over_kafka(cluster: KafkaCluster) -> list[Discard]:
+def over_kafka(cluster: Cluster) -> list[Discard]:
     def commit(topic: str, offset: int) -> None:
-        with contextlib.closing(brokers.consumer(cluster.address, "billing")) as client:
+        with contextlib.closing(brokers.consumer(cluster.kafka, "billing")) as client:
             until("the commit succeeds", lambda: brokers.try_commit(client, topic, [0], offset))
 
     def reader(topic: str) -> Callable[[], list[str]]:
         def read() -> list[str]:
-            with contextlib.closing(brokers.consumer(cluster.address, "billing", {"log_level": 0})) as member:
+            with contextlib.closing(brokers.consumer(cluster.kafka, "billing", {"log_level": 0})) as member:
                 member.subscribe([topic])
                 return [value for _, value in brokers.values_of(brokers.take(member, COUNT))]
         return read
@@ -95,25 +95,25 @@ def over_kafka(cluster: KafkaCluster) -> list[Discard]:
         cluster.call("topic", "create", topic)
         if topic != "start-at-end":
             commit(topic, 0)
-        brokers.produce(cluster.address, topic, bodies(topic))
+        brokers.produce(cluster.kafka, topic, bodies(topic))
     commit("start-at-end", COUNT)
     commit("unfetched-commit", COUNT)
     leader = cluster.leader("unverified-commit")
-    cluster.act("kill", leader)
+    cluster.kill(leader)
     commit("unverified-commit", COUNT)
-    cluster.act("start", leader)
-    brokers.delete_records(cluster.addresses[cluster.leader("delete-records")], "delete-records", COUNT)
+    cluster.start(leader)
+    brokers.delete_records(cluster.nodes[cluster.leader("delete-records")].kafka, "delete-records", COUNT)
     return [Discard(topic, topic, reader(topic)) for topic in causes]
 
 
-def amqp_channel(cluster: KafkaCluster, vhost: str = "/") -> Any:
-    host, port = cluster.amqp_addresses()["1"].split(":")
+def amqp_channel(cluster: Cluster, vhost: str = "/") -> Any:
+    host, port = cluster.addresses("amqp")["1"].split(":")
     channel = pika.BlockingConnection(pika.ConnectionParameters(host, int(port), vhost)).channel()
     channel.confirm_delivery()
     return channel
 
 
-def queue_reader(cluster: KafkaCluster, queue: str, vhost: str = "/") -> Callable[[], list[str]]:
+def queue_reader(cluster: Cluster, queue: str, vhost: str = "/") -> Callable[[], list[str]]:
     def read() -> list[str]:
         own = amqp_channel(cluster, vhost)
         return [until("a message comes", lambda: own.basic_get(queue, auto_ack=True)[2]).decode() for _ in range(COUNT)]
@@ -126,7 +126,7 @@ def declare_and_fill(channel: Any, queue: str, **options: Any) -> None:
         channel.basic_publish("", queue, body)
 
 
-def with_their_queues(cluster: KafkaCluster) -> list[Discard]:
+def with_their_queues(cluster: Cluster) -> list[Discard]:
     cluster.call("amqp", "vhost", "create", "shop")
     channel = amqp_channel(cluster, "shop")
     declare_and_fill(channel, "q-in-shop")
@@ -146,7 +146,7 @@ def with_their_queues(cluster: KafkaCluster) -> list[Discard]:
                 ("queue-expired", "q-unused"), ("auto-delete", "q-auto"), ("connection-closed", "q-owned")))]
 
 
-def over_amqp(cluster: KafkaCluster) -> list[Discard]:
+def over_amqp(cluster: Cluster) -> list[Discard]:
     reader = functools.partial(queue_reader, cluster)
     channel = amqp_channel(cluster)
     queues: dict[str, dict[str, int]] = {"q-purged": {}, "q-deleted": {}, "q-ttl": {"x-message-ttl": 1},
@@ -163,12 +163,12 @@ def over_amqp(cluster: KafkaCluster) -> list[Discard]:
                 "consume", "rescued", "--group", "billing", "--max", str(COUNT), "--idle-exit", "20s").split())]
 
 
-def is_in_trash(cluster: KafkaCluster, discard: Discard) -> bool:
+def is_in_trash(cluster: Cluster, discard: Discard) -> bool:
     items = [each for each in cluster.objects("trash", "list", discard.name, *discard.scope) if each["cause"] == discard.cause]
     return bool(sum(each["messages"] + each["dead_letters"] for each in items) == COUNT)
 
 
-def move_to_new_replicas(cluster: KafkaCluster, topic: str) -> None:
+def move_to_new_replicas(cluster: Cluster, topic: str) -> None:
     """No replica that saw the discard is left."""
     for nodes in ("1,2", "2,3", "1,3", "1,2"):
         cluster.call("partition", "move", topic, "0", "--to", nodes)
@@ -177,7 +177,7 @@ def move_to_new_replicas(cluster: KafkaCluster, topic: str) -> None:
 
 def main() -> None:
     os.environ["WAYBILLD_PARTITIONS_RETENTION_INTERVAL"] = "200ms"
-    with brokers.kafka_cluster(parse_bin(__doc__)) as cluster:
+    with a_cluster(parse_bin(__doc__)) as cluster:
         discards = [each for some in (over_kafka, by_requests, by_settings, over_amqp, with_their_queues)
                     for each in some(cluster)]
         for each in discards:
@@ -188,10 +188,10 @@ def main() -> None:
         must("a restore that the limit would undo asks for --to", status != 0 and "--to" in said, said)
         for node in ("1", "2", "3"):
             cluster.await_in_sync()
-            cluster.act("kill", node)
+            cluster.kill(node)
             until("the others lead", lambda: all(each["state"] == "leading" and not each["leader"].endswith(node)
                                                  for each in cluster.partitions().values()))
-            cluster.act("start", node)
+            cluster.start(node)
         cluster.await_in_sync()
         move_to_new_replicas(cluster, "purge")
         move_to_new_replicas(cluster, "letters")

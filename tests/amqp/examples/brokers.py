@@ -5,7 +5,7 @@ from typing import Protocol
 import pika  # type: ignore[import]
 
 from support.checks import must, say, until
-from support.local_cluster import LocalCluster
+from support.cluster import Cluster
 
 
 class Broker(Protocol):
@@ -23,9 +23,9 @@ class Broker(Protocol):
 
 
 class ThreeNodes:
-    """`waybill cluster up`, which starts a killed node again."""
+    """A killed node is started again."""
 
-    def __init__(self, cluster: LocalCluster) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.cluster = cluster
 
     def partition(self, queue: str) -> dict:
@@ -33,7 +33,7 @@ class ThreeNodes:
 
     def urls(self, queue: str = "") -> list[str]:
         leader = self.partition(queue)["leader"] if queue else None
-        addresses = self.cluster.amqp_addresses()
+        addresses = self.cluster.addresses("amqp")
         return [f"amqp://guest:guest@{addresses[name]}" for name in sorted(addresses, key=lambda name: name != leader)]
 
     def command_line(self) -> dict[str, str]:
@@ -41,8 +41,10 @@ class ThreeNodes:
 
     def kill_leader(self, queue: str) -> None:
         leader = self.partition(queue)["leader"]
-        self.cluster.act("kill", leader)
+        self.cluster.kill(leader)
         say(f"  node {leader}, which led {queue}, is killed")
+        until("another node leads", lambda: self.partition(queue)["leader"] not in (leader, "", None))
+        self.cluster.start(leader)
 
     def audit(self) -> None:
         self.cluster.await_in_sync()

@@ -24,7 +24,7 @@ from scenes import SCENES  # noqa: E402
 from stage import Stage  # noqa: E402
 from support import page  # noqa: E402
 from support.checks import must, say  # noqa: E402
-from support.local_cluster import LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 
 
 def parse() -> argparse.Namespace:
@@ -86,7 +86,7 @@ def main() -> None:
             if options.url:
                 broker = Given(options.url)
             else:
-                broker = ThreeNodes(stack.enter_context(LocalCluster(options.bin.resolve(), work)))
+                broker = ThreeNodes(stack.enter_context(Cluster(options.bin.resolve(), work)))
             for name in options.examples or SCENES:
                 play(name, broker, work, environment)
     except BaseException:

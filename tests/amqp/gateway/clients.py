@@ -1,13 +1,12 @@
 """What the gateway's tests do with pika again and again."""
 import contextlib
 import pathlib
-import sys
 from typing import Any, Iterator
 
 import pika  # type: ignore[import]
 
 from support.checks import must, until
-from support.programs import CommandLine, Node, free_port
+from support.programs import Node
 
 PATIENCE = 60  # seconds
 Channel = Any
@@ -59,34 +58,13 @@ def refused(connection: Any, code: int, words: str) -> Iterator[Channel]:
         must(f"the channel closes with {code}", False)
 
 
-class AmqpNode(Node):
-    """One node with the gateway, and the command line for it."""
+def amqp_node(binaries: pathlib.Path, work: pathlib.Path, *flags: str) -> Node:
+    return Node.within(binaries, work, *flags, listeners=["amqp"])
 
-    def __init__(self, binaries: pathlib.Path, work: pathlib.Path, *flags: str):
-        port = free_port()
-        self.address = f"127.0.0.1:{free_port()}"
-        super().__init__(binaries, work / "data", port, work / "node.log", f"--amqp.listen={self.address}", *flags)
-        self.waybill = CommandLine(binaries, port)
 
-    def begin(self) -> None:
-        self.start()
-        self.waybill.call("topic", "list")  # once it answers, it listens everywhere
+def topics_of(node: Node) -> set[str]:
+    return {each["topic"] for each in node.waybill.objects("topic", "list")}
 
-    def __enter__(self) -> "AmqpNode":
-        self.begin()
-        return self
 
-    def __exit__(self, failed: object, *_: object) -> None:
-        try:
-            if failed:
-                print(pathlib.Path(self.log.name).read_text()[-3000:], file=sys.stderr)
-            else:
-                self.stop()
-        finally:
-            self.kill_if_alive()
-
-    def topics(self) -> set[str]:
-        return {each["topic"] for each in self.waybill.objects("topic", "list")}
-
-    def letters(self, queue: str) -> list[Any]:
-        return list(self.waybill.objects("dlq", "list", queue, "--group", "queue"))
+def letters_of(node: Node, queue: str) -> list[Any]:
+    return list(node.waybill.objects("dlq", "list", queue, "--group", "queue"))

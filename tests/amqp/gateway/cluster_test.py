@@ -16,8 +16,9 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 from clients import bodies_of, confirming, connect, exists, next_message, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
+from support.zookeeper import ZOOKEEPER  # noqa: E402
 
 
 def what_one_node_has_declared_the_others_know(channels: list[Any]) -> None:
@@ -44,7 +45,7 @@ def a_reply_finds_its_way_over_another_node(asking: Any, answering: Any) -> None
     until("the reply has come", lambda: asking.connection.process_data_events(0.01) or replies == [b"!"])
 
 
-def a_killed_leader_costs_other_clients_only_time(cluster: LocalCluster, addresses: dict[str, str]) -> None:
+def a_killed_leader_costs_other_clients_only_time(cluster: Cluster, addresses: dict[str, str]) -> None:
     with connect(next(iter(addresses.values()))) as connection:
         connection.channel().queue_declare("jobs", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "raced"})
     leader = cluster.await_in_sync()["jobs", 0]["leader"].rsplit("-", 1)[-1]
@@ -59,7 +60,7 @@ def a_killed_leader_costs_other_clients_only_time(cluster: LocalCluster, address
         sent = [str(number) for number in range(20)]
         for body in sent:
             channel.basic_publish("", "jobs", body)
-        killed = pool.submit(cluster.act, "kill", leader)
+        killed = pool.submit(cluster.kill, leader)
         while not killed.done() or len(sent) % 20:
             sent.append(str(len(sent)))
             channel.basic_publish("", "jobs", sent[-1])
@@ -68,11 +69,11 @@ def a_killed_leader_costs_other_clients_only_time(cluster: LocalCluster, address
     channel.basic_reject(first[0].delivery_tag, requeue=False)
     must("the new leader's node sends dead letters on", next_message(channel, "raced", True)[2] == b"0")
     until("the dead node's exclusive queue is gone", lambda: not exists(connection, "mine"))
-    cluster.act("start", leader)
+    cluster.start(leader)
     cluster.await_in_sync()
 
 
-def limits_and_order_outlast_their_leader(cluster: LocalCluster, addresses: dict[str, str]) -> None:
+def limits_and_order_outlast_their_leader(cluster: Cluster, addresses: dict[str, str]) -> None:
     with connect(addresses["1"]) as connection:
         channel = confirming(connection)
         channel.queue_declare("ranked", arguments={"x-max-priority": 9, "x-single-active-consumer": True,
@@ -80,7 +81,7 @@ def limits_and_order_outlast_their_leader(cluster: LocalCluster, addresses: dict
         for body in "132":
             channel.basic_publish("", "ranked", body, pika.BasicProperties(priority=int(body)))
     leader = cluster.await_in_sync()["ranked", 0]["leader"].rsplit("-", 1)[-1]
-    cluster.act("kill", leader)
+    cluster.kill(leader)
     with connect(next(address for name, address in addresses.items() if name != leader)) as connection:
         channel = confirming(connection)
         with contextlib.suppress(pika.exceptions.NackError):
@@ -92,11 +93,11 @@ def limits_and_order_outlast_their_leader(cluster: LocalCluster, addresses: dict
             channel.basic_consume("ranked", lambda _, to, __, body: got.append((to.consumer_tag, body)), True, consumer_tag=tag)
         until("all have come", lambda: connection.process_data_events(0.01) or len(got) == 4)
         must("by priority, to one consumer", got == [("active", each) for each in (b"3", b"2", b"1", b"0")], got)
-    cluster.act("start", leader)
+    cluster.start(leader)
     cluster.await_in_sync()
 
 
-def owed_letters_outlast_their_policy_and_their_leader(cluster: LocalCluster, addresses: dict[str, str]) -> None:
+def owed_letters_outlast_their_policy_and_their_leader(cluster: Cluster, addresses: dict[str, str]) -> None:
     cluster.call("amqp", "policy", "set", "owed", "^owed$", '{"dead-letter-exchange": "missing"}')
     with connect(addresses["1"]) as connection:
         channel = confirming(connection)
@@ -106,19 +107,19 @@ def owed_letters_outlast_their_policy_and_their_leader(cluster: LocalCluster, ad
     cluster.call("amqp", "policy", "delete", "owed", "--yes")
     cluster.call("group", "set", "owed", "queue", "--lease", "2s")  # so long a new leader drops none of the old messages
     leader = cluster.await_in_sync()["owed", 0]["leader"].rsplit("-", 1)[-1]
-    cluster.act("kill", leader)
+    cluster.kill(leader)
     with connect(next(address for name, address in addresses.items() if name != leader)) as connection:
         channel = confirming(connection)
         for body in "34":
             channel.basic_publish("", "owed", body)
     until("only the later message is dropped", lambda: len(cluster.objects("dlq", "list", "owed", "--group", "queue")) == 2)
-    cluster.act("start", leader)
+    cluster.start(leader)
     cluster.await_in_sync()
 
 
-def without_the_coordinator_nothing_is_confirmed_by_guess(cluster: LocalCluster, address: str) -> None:
+def without_the_coordinator_nothing_is_confirmed_by_guess(cluster: Cluster, address: str) -> None:
     channel = confirming(connect(address))
-    cluster.act("pause", ZOOKEEPER)
+    cluster.pause(ZOOKEEPER)
     channel.basic_publish("", "jobs", "routed")
     try:
         channel.basic_publish("amq.direct", "perhaps bound elsewhere", "x")
@@ -126,10 +127,10 @@ def without_the_coordinator_nothing_is_confirmed_by_guess(cluster: LocalCluster,
     except pika.exceptions.NackError:
         pass
     must("known queues go on", bodies_of(channel, "jobs") == ["routed"])
-    cluster.act("resume", ZOOKEEPER)
+    cluster.resume(ZOOKEEPER)
 
 
-def a_host_and_its_policy_hold_on_every_node(cluster: LocalCluster, addresses: list[str]) -> None:
+def a_host_and_its_policy_hold_on_every_node(cluster: Cluster, addresses: list[str]) -> None:
     must("the host is created", cluster.try_call("amqp", "vhost", "create", "shop")[0] == 0)
     channels = [confirming(connect(each, vhost="shop")) for each in addresses]
     for number, channel in enumerate(channels):
@@ -146,8 +147,8 @@ def a_host_and_its_policy_hold_on_every_node(cluster: LocalCluster, addresses: l
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
-        addresses = cluster.amqp_addresses()
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, Cluster(binaries, pathlib.Path(folder)) as cluster:
+        addresses = cluster.addresses("amqp")
         channels = [confirming(connect(each)) for each in addresses.values()]
         what_one_node_has_declared_the_others_know(channels)
         a_reply_finds_its_way_over_another_node(channels[0], channels[1])

@@ -12,10 +12,11 @@ from typing import Any, Callable
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, Channel, bodies_of, confirming, connect, exists, next_message, ready_in, refused  # noqa: E402
+from clients import (Channel, amqp_node, bodies_of, confirming, connect, exists, next_message, ready_in, refused,  # noqa: E402
+                     topics_of)
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import LocalCluster  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
+from support.programs import Node, parse_bin  # noqa: E402
 from support.rabbitmq import a_rabbitmq  # noqa: E402
 
 REPLY_TO = "amq.rabbitmq.reply-to"
@@ -145,14 +146,14 @@ def run_alike(first: str, second: str) -> None:
         say(scene.__name__.replace("_", " "))
 
 
-def what_goes_is_counted(node: AmqpNode) -> None:
+def what_goes_is_counted(node: Node) -> None:
     def dropped() -> dict[str, int]:
         return dict(node.waybill.objects("audit")[-1]["edges"]["dropped"])
     before = dropped()
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         channel = confirming(connection)
         queue, stored = own_queue(channel, max_length=3), own_queue(channel, dead_letter_exchange="amq.direct")
-        must("only a queue with dead letters has a topic", node.topics() & {queue, stored} == {stored})
+        must("only a queue with dead letters has a topic", topics_of(node) & {queue, stored} == {stored})
         for _ in range(4):
             fate(channel, queue)
         channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=False)
@@ -161,12 +162,12 @@ def what_goes_is_counted(node: AmqpNode) -> None:
     must("the books balance", node.waybill.audit()[0] == 0)
 
 
-def a_crash_leaves_no_record(node: AmqpNode) -> None:
-    channel = connect(node.address).channel()
+def a_crash_leaves_no_record(node: Node) -> None:
+    channel = connect(node.amqp).channel()
     for name in "", "chosen":
         channel.queue_bind(own_queue(channel, name), "amq.fanout")
     node.kill()
-    node.begin()
+    node.start()
     until("the queues are gone", lambda: not node.waybill.objects("amqp", "queues"))
     must("with their bindings", not any(each["bindings"] for each in node.waybill.objects("amqp", "exchanges")))
 
@@ -200,7 +201,7 @@ def dead_letters_lock_no_name(first: str, second: str, call: Callable[..., str])
         must("until it is declared again", fate(channel, "passing") == "confirmed" and ready_in(channel, "passing") > 0)
 
 
-def a_dead_node_stops_no_publisher(cluster: LocalCluster, addresses: dict[str, str]) -> None:
+def a_dead_node_stops_no_publisher(cluster: Cluster, addresses: dict[str, str]) -> None:
     doomed = connect(addresses["3"]).channel()
     with connect(addresses["1"]) as connection:
         channel = confirming(connection)
@@ -209,7 +210,7 @@ def a_dead_node_stops_no_publisher(cluster: LocalCluster, addresses: dict[str, s
         doomed.queue_bind(own_queue(doomed, "chosen"), "amq.fanout")
         unbound = own_queue(doomed)
         cluster.await_in_sync()
-        cluster.act("kill", "3")
+        cluster.kill("3")
         must("a fan-out goes on", fate(channel, "", exchange="amq.fanout") == "confirmed" and bodies_of(channel, "kept") == ["x"])
         must("a message for the dead node's queue alone is returned", fate(channel, unbound) == "returned")
         must("its name is free", fate(channel, own_queue(channel, "chosen")) == "confirmed" and ready_in(channel, "chosen") == 1)
@@ -221,15 +222,15 @@ def main() -> None:
             with a_rabbitmq(pathlib.Path(folder)) as address:
                 return run_alike(address, address)
         binaries, work = parse_bin(__doc__), pathlib.Path(folder)
-        with AmqpNode(binaries, work, "--net.loops=2") as node:
-            run_alike(node.address, node.address)
+        with amqp_node(binaries, work, "--net.loops=2") as node:
+            run_alike(node.amqp, node.amqp)
             what_goes_is_counted(node)
             a_crash_leaves_no_record(node)
-        with AmqpNode(binaries, work, "--amqp.exclusive-in-memory=false") as node, connect(node.address) as connection:
-            must("the setting stores the queue", own_queue(connection.channel()) in node.topics())
+        with amqp_node(binaries, work, "--amqp.exclusive-in-memory=false") as node, connect(node.amqp) as connection:
+            must("the setting stores the queue", own_queue(connection.channel()) in topics_of(node))
             replies_reach_their_channel(connection, connection)
-        with LocalCluster(binaries, work) as cluster:
-            addresses = cluster.amqp_addresses()
+        with Cluster(binaries, work) as cluster:
+            addresses = cluster.addresses("amqp")
             run_alike(addresses["1"], addresses["2"])
             dead_letters_lock_no_name(addresses["1"], addresses["2"], cluster.call)
             a_dead_node_stops_no_publisher(cluster, addresses)

@@ -11,9 +11,9 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, Channel, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
+from clients import Channel, amqp_node, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.programs import Node, parse_bin  # noqa: E402
 
 LARGE = "region = 'eu' AND amount > 100 AND paid = TRUE"
 ORDERS: dict[str, dict[str, Any]] = {
@@ -30,11 +30,11 @@ def publish_orders(channel: Channel, exchange: str, key: str) -> None:
         channel.basic_publish(exchange, key, body, pika.BasicProperties(headers=headers), mandatory=True)
 
 
-def books_of(node: AmqpNode, topic: str, group: str) -> Any:
+def books_of(node: Node, topic: str, group: str) -> Any:
     return next(each for each in node.waybill.audit()[1][topic, 0]["groups"] if each["group"] == group)
 
 
-def a_consumer_creates_its_group_with_a_filter(node: AmqpNode, connection: Any) -> None:
+def a_consumer_creates_its_group_with_a_filter(node: Node, connection: Any) -> None:
     node.waybill.call("topic", "create", "orders")
     channel = confirming(connection)
     publish_orders(channel, "waybill.topics", "orders")
@@ -52,7 +52,7 @@ def a_consumer_creates_its_group_with_a_filter(node: AmqpNode, connection: Any) 
     channel.close()
 
 
-def a_declaration_creates_a_filter_and_changes_none(node: AmqpNode, connection: Any) -> None:
+def a_declaration_creates_a_filter_and_changes_none(node: Node, connection: Any) -> None:
     node.waybill.call("topic", "create", "sales")
     channel = confirming(connection)
     for arguments in {"x-waybill-filter": LARGE}, {"x-waybill-filter": LARGE}, {}:
@@ -67,7 +67,7 @@ def a_declaration_creates_a_filter_and_changes_none(node: AmqpNode, connection: 
     must("another group gets all", bodies_of(channel, "sales/all") == list(ORDERS))
 
 
-def a_queue_is_filtered_by_amqp_headers(node: AmqpNode, connection: Any) -> None:
+def a_queue_is_filtered_by_amqp_headers(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("invalid")
     arguments = {"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "invalid"}
@@ -83,7 +83,7 @@ def a_queue_is_filtered_by_amqp_headers(node: AmqpNode, connection: Any) -> None
     must("only matches arrive", bodies_of(channel, "work") == ["large", "last"])
 
 
-def only_committed_messages_arrive(node: AmqpNode, connection: Any) -> None:
+def only_committed_messages_arrive(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("payments")
     kept, dropped = (node.waybill.call("publish", "payments", "--body", each, "--prepare", f"shop/{each}").strip()
@@ -101,10 +101,10 @@ def only_committed_messages_arrive(node: AmqpNode, connection: Any) -> None:
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, amqp_node(binaries, pathlib.Path(folder)) as node:
         for case in (a_consumer_creates_its_group_with_a_filter, a_declaration_creates_a_filter_and_changes_none,
                      a_queue_is_filtered_by_amqp_headers, only_committed_messages_arrive):
-            with connect(node.address) as connection:
+            with connect(node.amqp) as connection:
                 case(node, connection)
             say(case.__name__.replace("_", " "))
         must("the books balance", node.waybill.audit()[0] == 0)

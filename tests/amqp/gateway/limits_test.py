@@ -15,9 +15,9 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, Channel, bodies_of, confirming, connect, exists, next_message, ready_in, refused  # noqa: E402
+from clients import Channel, bodies_of, confirming, connect, exists, letters_of, next_message, ready_in, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import ask_http, free_port, parse_bin  # noqa: E402
+from support.programs import Node, ask_http, parse_bin  # noqa: E402
 from support.rabbitmq import a_rabbitmq  # noqa: E402
 
 TIMED_MAX = 10
@@ -160,25 +160,21 @@ ALIKE = (drop_head_dead_letters_the_oldest, only_bodies_count_to_the_byte, rejec
 # ---- On Waybill
 
 
-class LimitsNode(AmqpNode):
-    def __init__(self, binaries: pathlib.Path, work: pathlib.Path) -> None:
-        self.http = f"127.0.0.1:{free_port()}"
-        super().__init__(binaries, work, f"--http.listen={self.http}", f"--delivery.timed-max={TIMED_MAX}")
-
-    def books(self, topic: str) -> Any:
-        status, books = self.waybill.audit()
-        must("the books balance", status == 0, books)
-        return books[topic, 0]["groups"][0]
-
-    def has_metric(self, start: str, value: int) -> bool:
-        lines = ask_http(self.http, "/metrics")[1].splitlines()
-        return any(line.startswith(start) and line.endswith(f" {value}") for line in lines)
+def books_of(node: Node, topic: str) -> Any:
+    status, books = node.waybill.audit()
+    must("the books balance", status == 0, books)
+    return books[topic, 0]["groups"][0]
 
 
-def nothing_is_dropped_in_silence(node: LimitsNode, connection: Any) -> None:
-    until("the dropped ones are removed", lambda: node.books("last")["purged"] == 2900)
-    must("the audit says why", node.books("last")["overflowed"] == 2900)
-    until("refusals are counted", lambda: node.has_metric('waybill_messages_refused_total{topic="first"', 2900))
+def has_metric(node: Node, start: str, value: int) -> bool:
+    lines = ask_http(node.http, "/metrics")[1].splitlines()
+    return any(line.startswith(start) and line.endswith(f" {value}") for line in lines)
+
+
+def nothing_is_dropped_in_silence(node: Node, connection: Any) -> None:
+    until("the dropped ones are removed", lambda: books_of(node, "last")["purged"] == 2900)
+    must("the audit says why", books_of(node, "last")["overflowed"] == 2900)
+    until("refusals are counted", lambda: has_metric(node, 'waybill_messages_refused_total{topic="first"', 2900))
     channel = confirming(connection)
     nacked(channel, "small", "123")
     nacked(channel, "head", "1234")
@@ -186,17 +182,17 @@ def nothing_is_dropped_in_silence(node: LimitsNode, connection: Any) -> None:
         until(f"{alarm} is raised", lambda: alarm in node.waybill.try_call("alarms")[1])
 
 
-def an_operators_limit_keeps_its_dead_letters(node: LimitsNode, connection: Any) -> None:
+def an_operators_limit_keeps_its_dead_letters(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     declare(channel, "kept")
     node.waybill.call("group", "set", "kept", "queue", "--max-length", "1", "--overflow", "dead-letter")
     nacked(channel, "kept", "1")
     channel.basic_publish("", "kept", "2", pika.BasicProperties(expiration="100"))
-    until("the later, expired one is removed", lambda: node.books("kept")["purged"])
-    must("the one that overflowed stays", [each["why"] for each in node.letters("kept")] == ["overflow"])
+    until("the later, expired one is removed", lambda: books_of(node, "kept")["purged"])
+    must("the one that overflowed stays", [each["why"] for each in letters_of(node, "kept")] == ["overflow"])
 
 
-def a_transaction_is_refused_whole(_: LimitsNode, connection: Any) -> None:
+def a_transaction_is_refused_whole(_: Node, connection: Any) -> None:
     channel = connection.channel()
     declare(channel, "whole", max_length=2, overflow="reject-publish")
     channel.tx_select()
@@ -208,7 +204,7 @@ def a_transaction_is_refused_whole(_: LimitsNode, connection: Any) -> None:
     must("nothing is stored", channel.is_closed and ready_in(connection.channel(), "whole") == 0)
 
 
-def a_dead_letter_waits_for_room(node: LimitsNode, connection: Any) -> None:
+def a_dead_letter_waits_for_room(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     declare(channel, "bin", max_length=1, overflow="reject-publish")
     declare(channel, "source", max_length=0, dead_letter_exchange="", dead_letter_routing_key="bin")
@@ -219,7 +215,7 @@ def a_dead_letter_waits_for_room(node: LimitsNode, connection: Any) -> None:
     must("it comes once there is room", next_message(channel, "bin", True)[2] == b"2")
 
 
-def dead_letters_follow_the_consumer_of_a_full_queue(_: LimitsNode, connection: Any) -> None:
+def dead_letters_follow_the_consumer_of_a_full_queue(_: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("narrow", arguments={"x-max-length": 2, "x-overflow": "reject-publish"})
     channel.queue_declare("wide", arguments={"x-max-length": 0, "x-dead-letter-exchange": "",
@@ -235,10 +231,10 @@ def dead_letters_follow_the_consumer_of_a_full_queue(_: LimitsNode, connection: 
     until("all arrive, although a round of retries moves only two", have_all_come, details=lambda: got)
 
 
-def what_fits_a_prefetch_is_not_dropped(node: LimitsNode, connection: Any) -> None:
+def what_fits_a_prefetch_is_not_dropped(node: Node, connection: Any) -> None:
     """The consumer reads nothing, so the node's buffer for it fills, and after 3 s the node takes that back."""
     sender, large = confirming(connection), 300_000 * "x"
-    with connect(node.address) as busy:
+    with connect(node.amqp) as busy:
         worker, got = busy.channel(), []
         worker.basic_qos(prefetch_count=100)
         queues: dict[str, dict[str, Any]] = {"scans": {}, "scans.refusing": {"x-overflow": "reject-publish"}, "scans.own": {}}
@@ -254,7 +250,7 @@ def what_fits_a_prefetch_is_not_dropped(node: LimitsNode, connection: Any) -> No
         until("all arrive", lambda: busy.process_data_events(0.01) or len(got) == 51 * len(queues), details=lambda: len(got))
 
 
-def if_empty_protects_what_others_need(node: LimitsNode, connection: Any) -> None:
+def if_empty_protects_what_others_need(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     declare(channel, "theirs")
     declare(channel, "rejected")
@@ -262,17 +258,17 @@ def if_empty_protects_what_others_need(node: LimitsNode, connection: Any) -> Non
     for queue in "theirs", "rejected", "owed":
         nacked(channel, queue, "x")
     channel.basic_reject(next_message(channel, "owed")[0].delivery_tag, requeue=False)
-    with connect(node.address) as stranger:
+    with connect(node.amqp) as stranger:
         theirs = stranger.channel()
         next_message(theirs, "theirs")
         theirs.basic_reject(next_message(theirs, "rejected")[0].delivery_tag, requeue=False)
-        until("it is a dead letter", lambda: node.letters("rejected"))
+        until("it is a dead letter", lambda: letters_of(node, "rejected"))
         for queue in "theirs", "rejected", "owed":
             with refused(connection, 406, "not empty") as other:
                 other.queue_delete(queue, if_empty=True)
 
 
-def a_message_that_keeps_failing_slows_down_and_dies(node: LimitsNode, connection: Any) -> None:
+def a_message_that_keeps_failing_slows_down_and_dies(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     declare(channel, "failing", letters=True, waybill_fail_for=1500)
     nacked(channel, "failing", "x")
@@ -288,7 +284,7 @@ def a_message_that_keeps_failing_slows_down_and_dies(node: LimitsNode, connectio
     must("the reason", deaths(channel, "failing", 1) == [("x", "delivery_limit")])
 
 
-def native_and_http_producers_meet_the_limit(node: LimitsNode, _: Any) -> None:
+def native_and_http_producers_meet_the_limit(node: Node, _: Any) -> None:
     node.waybill.call("topic", "create", "jobs", "--partitions", "1")
     node.waybill.call("group", "set", "jobs", "workers", "--max-length", "2")
     node.waybill.call("publish", "jobs", lines="12")
@@ -305,9 +301,9 @@ def native_and_http_producers_meet_the_limit(node: LimitsNode, _: Any) -> None:
     must("and says why", [(each["id"], each["why"]) for each in found] == [("jobs/0/0", "overflow")], found)
 
 
-def sizes_and_expiry_survive_a_crash(node: LimitsNode) -> None:
+def sizes_and_expiry_survive_a_crash(node: Node) -> None:
     many = 50 * TIMED_MAX
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         channel = confirming(connection)
         declare(channel, "sized", max_length_bytes=10, overflow="reject-publish")
         nacked(channel, "sized", ["aaaa", "bbbb"])
@@ -315,8 +311,8 @@ def sizes_and_expiry_survive_a_crash(node: LimitsNode) -> None:
         declare(channel, "brief", letters=True, message_ttl=3000)
         must("a queue's time to live caps no backlog", not nacked(channel, "day", "x" * many) + nacked(channel, "brief", "ab"))
     node.kill()
-    node.begin()
-    with connect(node.address) as connection:
+    node.start()
+    with connect(node.amqp) as connection:
         channel = confirming(connection)
         must("two bytes are left", nacked(channel, "sized", ["ccc", "dd"]) == ["ccc"])
         must("messages still expire", deaths(channel, "brief", 2) == [("a", "expired"), ("b", "expired")])
@@ -335,14 +331,15 @@ def main() -> None:
         if sys.argv[1:] == ["--rabbitmq"]:
             with a_rabbitmq(pathlib.Path(folder)) as address:
                 return run_alike(address)
-        node = LimitsNode(parse_bin(__doc__), pathlib.Path(folder))
+        node = Node.within(parse_bin(__doc__), pathlib.Path(folder), f"--delivery.timed-max={TIMED_MAX}",
+                           listeners=["amqp", "http"])
         with node:
-            run_alike(node.address)
+            run_alike(node.amqp)
             for scene in (nothing_is_dropped_in_silence, a_transaction_is_refused_whole, a_dead_letter_waits_for_room,
                           if_empty_protects_what_others_need, a_message_that_keeps_failing_slows_down_and_dies,
                           native_and_http_producers_meet_the_limit, an_operators_limit_keeps_its_dead_letters,
                           dead_letters_follow_the_consumer_of_a_full_queue, what_fits_a_prefetch_is_not_dropped):
-                with connect(node.address) as connection:
+                with connect(node.amqp) as connection:
                     scene(node, connection)
                 say(scene.__name__.replace("_", " "))
             sizes_and_expiry_survive_a_crash(node)

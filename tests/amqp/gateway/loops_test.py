@@ -20,10 +20,10 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, exists, refused  # noqa: E402
+from clients import amqp_node, bodies_of, confirming, connect, exists, refused  # noqa: E402
 from support import bare_amqp  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import free_port  # noqa: E402
+from support.programs import Node, free_port  # noqa: E402
 
 LOOPS = 4
 EACH = 60  # messages of one publisher
@@ -31,10 +31,10 @@ HTTP = f"127.0.0.1:{free_port()}"
 
 
 @contextlib.contextmanager
-def on_every_loop(node: AmqpNode, *login: str) -> Iterator[list[Any]]:
+def on_every_loop(node: Node, *login: str) -> Iterator[list[Any]]:
     """A new connection goes to the loop with the fewest, so twice their number leaves none out."""
     with contextlib.ExitStack() as stack:
-        yield [stack.enter_context(connect(node.address, *login)) for _ in range(2 * LOOPS)]
+        yield [stack.enter_context(connect(node.amqp, *login)) for _ in range(2 * LOOPS)]
 
 
 def at_once(jobs: list[Callable[[], Any]]) -> list[Any]:
@@ -42,7 +42,7 @@ def at_once(jobs: list[Callable[[], Any]]) -> list[Any]:
         return [each.result() for each in [pool.submit(job) for job in jobs]]
 
 
-def connections_are_spread(node: AmqpNode, _: str) -> None:
+def connections_are_spread(node: Node, _: str) -> None:
     def watched() -> list[int]:
         """How many descriptors each epoll instance of the node has."""
         counts = []
@@ -55,9 +55,9 @@ def connections_are_spread(node: AmqpNode, _: str) -> None:
         must("each loop has its share of 32 connections", watched()[-LOOPS] >= 8, watched()[-LOOPS - 2:])
 
 
-def all_protocols_publish_and_consume_at_once(node: AmqpNode, topic: str) -> None:
+def all_protocols_publish_and_consume_at_once(node: Node, topic: str) -> None:
     def over_amqp(name: str) -> None:
-        with connect(node.address) as connection:
+        with connect(node.amqp) as connection:
             channel = confirming(connection)
             for number in range(EACH):
                 channel.basic_publish("waybill.topics", topic, f"{name} {number}",
@@ -76,7 +76,7 @@ def all_protocols_publish_and_consume_at_once(node: AmqpNode, topic: str) -> Non
             shared.append(body.decode())
             channel.basic_ack(delivery.delivery_tag)
 
-        with connect(node.address) as connection:
+        with connect(node.amqp) as connection:
             connection.channel().basic_consume(f"{topic}/shared", take)
             until("the group has every message", lambda: connection.process_data_events(0.02) or len(shared) >= total)
 
@@ -85,7 +85,7 @@ def all_protocols_publish_and_consume_at_once(node: AmqpNode, topic: str) -> Non
                 if "body" in each]
 
     node.waybill.call("topic", "create", topic, "--partitions", "2")
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         for group in ("shared", "native"):
             connection.channel().queue_declare(f"{topic}/{group}")
     publishers = {f"{way.__name__}-{number}": way for way, count in ((over_amqp, 6), (over_rpc, 2), (over_http, 2))
@@ -100,9 +100,9 @@ def all_protocols_publish_and_consume_at_once(node: AmqpNode, topic: str) -> Non
     must("consumers on several loops share a group without duplicates", sorted(shared) == sorted(native), shared)
 
 
-def a_declaration_holds_on_every_loop_at_once(node: AmqpNode, name: str) -> None:
+def a_declaration_holds_on_every_loop_at_once(node: Node, name: str) -> None:
     def declare_and_use(own: str) -> None:
-        with connect(node.address) as first, connect(node.address) as second:
+        with connect(node.amqp) as first, connect(node.amqp) as second:
             declaring, publishing = first.channel(), confirming(second)
             for number in range(4):
                 declaring.exchange_declare(own, "fanout")
@@ -120,11 +120,11 @@ def a_declaration_holds_on_every_loop_at_once(node: AmqpNode, name: str) -> None
     at_once([partial(declare_and_use, f"{name}.{number}") for number in range(LOOPS)])
 
 
-def temporary_queues_follow_their_clients(node: AmqpNode, name: str) -> None:
+def temporary_queues_follow_their_clients(node: Node, name: str) -> None:
     with on_every_loop(node) as others:
         for number in range(LOOPS):
             queue = f"{name}.{number}"
-            with connect(node.address) as owner:
+            with connect(node.amqp) as owner:
                 owner.channel().queue_declare(queue, exclusive=True)
                 for other in others:
                     with refused(other, 405, queue) as channel:
@@ -138,7 +138,7 @@ def temporary_queues_follow_their_clients(node: AmqpNode, name: str) -> None:
         must("it goes with the last one", not exists(others[0], name))
 
 
-def replies_cross_loops(node: AmqpNode, name: str) -> None:
+def replies_cross_loops(node: Node, name: str) -> None:
     with on_every_loop(node) as (server, *clients):
         serving = confirming(server)
         serving.queue_declare(name, exclusive=True)
@@ -152,10 +152,10 @@ def replies_cross_loops(node: AmqpNode, name: str) -> None:
             must("it is the client's own", replies == [str(number).encode()], replies)
 
 
-def a_user_is_one_user_on_all_loops(node: AmqpNode, user: str) -> None:
+def a_user_is_one_user_on_all_loops(node: Node, user: str) -> None:
     def try_connect() -> Any:
         try:
-            return connect(node.address, user, token)
+            return connect(node.amqp, user, token)
         except pika.exceptions.AMQPConnectionError as error:
             must("the refusal names the limit", "users.connections-max" in repr(error), error)
             return None
@@ -175,10 +175,10 @@ def a_user_is_one_user_on_all_loops(node: AmqpNode, user: str) -> None:
         connection.close()
 
 
-def clients_vanish_between_any_two_steps(node: AmqpNode, name: str) -> None:
+def clients_vanish_between_any_two_steps(node: Node, name: str) -> None:
     """Each sends a whole conversation at once, reads some of the answers, and resets its connection."""
     def vanish(queue: str, answers: int) -> None:
-        client = bare_amqp.Connection(int(node.address.rsplit(":", 1)[1]))
+        client = bare_amqp.Connection(int(node.amqp.rsplit(":", 1)[1]))
         client.queue = queue
         named = bytes(2) + bare_amqp.short(queue)
         client.socket.sendall(b"".join(bare_amqp.method_frame(*each) for each in (
@@ -194,7 +194,7 @@ def clients_vanish_between_any_two_steps(node: AmqpNode, name: str) -> None:
 
     queues = [f"{name}.{number}" for number in range(3 * LOOPS)]
     at_once([partial(vanish, queue, number % 6) for number, queue in enumerate(queues)])
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         channel = confirming(connection)
         for queue in queues:
             channel.queue_declare(queue, durable=True)
@@ -202,9 +202,9 @@ def clients_vanish_between_any_two_steps(node: AmqpNode, name: str) -> None:
             until("the next client can use the queue", lambda: "later" in bodies_of(channel, queue))
 
 
-def a_stop_reaches_every_loop(node: AmqpNode) -> None:
+def a_stop_reaches_every_loop(node: Node) -> None:
     def publish_until_stopped(queue: str) -> None:
-        channel = confirming(connect(node.address))
+        channel = confirming(connect(node.amqp))
         channel.queue_declare(queue, durable=True)
         with contextlib.suppress(pika.exceptions.AMQPError):
             while True:
@@ -218,7 +218,7 @@ def a_stop_reaches_every_loop(node: AmqpNode) -> None:
             node.stop()
 
     confirmed: dict[str, list[str]] = {f"stopped.{number}": [] for number in range(LOOPS)}
-    connections = [connect(node.address) for _ in range(2 * LOOPS)]
+    connections = [connect(node.amqp) for _ in range(2 * LOOPS)]
     for each in connections:
         each.channel().basic_consume(each.channel().queue_declare("", exclusive=True).method.queue, print)
     at_once([stop, *(partial(publish_until_stopped, queue) for queue in confirmed)])
@@ -227,8 +227,8 @@ def a_stop_reaches_every_loop(node: AmqpNode) -> None:
             until("the connection ends", lambda: each.process_data_events(0.01))
         except pika.exceptions.ConnectionClosedByBroker as closed:
             must("its client is told to go elsewhere", closed.reply_code == 320, closed)
-    node.begin()
-    with connect(node.address) as connection:
+    node.start()
+    with connect(node.amqp) as connection:
         for queue, bodies in confirmed.items():
             stored = bodies_of(connection.channel(), queue)
             must("what was confirmed before the stop is stored", stored[:len(bodies)] == bodies, stored)
@@ -243,7 +243,7 @@ def main() -> None:
               temporary_queues_follow_their_clients, replies_cross_loops, clients_vanish_between_any_two_steps,
               a_user_is_one_user_on_all_loops)
     with tempfile.TemporaryDirectory(prefix="waybill-loops-") as folder, \
-            AmqpNode(options.bin, pathlib.Path(folder), f"--net.loops={LOOPS}", f"--http.listen={HTTP}") as node:
+            amqp_node(options.bin, pathlib.Path(folder), f"--net.loops={LOOPS}", f"--http.listen={HTTP}") as node:
         node.waybill.call("user", "add", "anonymous", "--administer")  # `guest` stays welcome beside named users
         for number, scene in enumerate((connections_are_spread, *scenes)):
             scene(node, f"first{number}")

@@ -14,9 +14,9 @@ import tempfile
 from typing import Any
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect  # noqa: E402
+from clients import amqp_node, bodies_of, confirming, connect  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import free_port, parse_bin, run, try_run  # noqa: E402
+from support.programs import Node, free_port, parse_bin, run, try_run  # noqa: E402
 from support.rabbitmq import a_rabbitmq  # noqa: E402
 
 
@@ -142,7 +142,7 @@ ALIKE = (frameworks_find_what_they_check, rabbitmqadmin_declares_and_lists, decl
          an_export_restores_a_host)
 
 
-def apply_lists_what_it_cannot_take(node: AmqpNode, broker: Broker) -> None:
+def apply_lists_what_it_cannot_take(node: Node, broker: Broker) -> None:
     file = broker.work / "rabbitmq.json"
     lists: dict[str, Any] = {
         "users": [{"name": "anna", "password_hash": "x"}],
@@ -163,7 +163,7 @@ def apply_lists_what_it_cannot_take(node: AmqpNode, broker: Broker) -> None:
     again, = node.waybill.objects("apply", "--from-rabbitmq", file, "--vhost", "old")
     must("the rest is listed", not again["changes"] and [each["kind"] for each in again["skipped"]] == [
         "policy key", "exchange", "queue", "binding", "binding", "user", "permission", "parameter"], again)
-    with connect(node.address, vhost="old") as old:
+    with connect(node.amqp, vhost="old") as old:
         channel = confirming(old)
         for body in "12":
             channel.basic_publish("amq.fanout", "", body)
@@ -173,8 +173,8 @@ def apply_lists_what_it_cannot_take(node: AmqpNode, broker: Broker) -> None:
         broker.expect(400, "POST", "definitions", wrong)
 
 
-def unknown_counts_are_left_out(node: AmqpNode, broker: Broker) -> None:
-    with connect(node.address) as connection:
+def unknown_counts_are_left_out(node: Node, broker: Broker) -> None:
+    with connect(node.amqp) as connection:
         connection.channel().queue_declare("mine", exclusive=True)
         row = broker.get("queues/%2F/mine")
         must("a queue in memory has no count", row["exclusive"] and "messages" not in row, row)
@@ -184,14 +184,14 @@ def unknown_counts_are_left_out(node: AmqpNode, broker: Broker) -> None:
     must("until a policy gives one", broker.get("queues/%2F/counted")["delivery_limit"] == 100_000)
 
 
-def names_are_found_in_any_case(_: AmqpNode, broker: Broker) -> None:
+def names_are_found_in_any_case(_: Node, broker: Broker) -> None:
     broker.expect(201, "PUT", "queues/%2F/Scans%20(a)", {"durable": True})
     for query in "name=sCANS%20(A", "name=%5Escans.*%24&use_regex=true":
         found = [each["name"] for each in broker.get(f"queues/%2F?page=1&{query}")["items"]]
         must(f"{query} finds the queue", found == ["Scans (a)"], found)
 
 
-def a_host_keeps_its_default_queue_type(node: AmqpNode, broker: Broker) -> None:
+def a_host_keeps_its_default_queue_type(node: Node, broker: Broker) -> None:
     def types() -> dict[str, str]:
         return {each["name"]: each["type"] for each in broker.get("queues/typed")}
 
@@ -206,7 +206,7 @@ def a_host_keeps_its_default_queue_type(node: AmqpNode, broker: Broker) -> None:
     for _ in range(2):
         broker.expect(204, "POST", "definitions", file)
     broker.expect(204, "PUT", "vhosts/typed")
-    with connect(node.address, vhost="typed") as connection:
+    with connect(node.amqp, vhost="typed") as connection:
         for queue in "earlier", "named", "unnamed", "plain", "new":
             connection.channel().queue_declare(queue, durable=True)
         connection.channel().queue_declare("transient")
@@ -229,7 +229,7 @@ def a_host_keeps_its_default_queue_type(node: AmqpNode, broker: Broker) -> None:
         must("the host / has one too", broker.get(f"queues/%2F/{kind}")["type"] == kind)
 
 
-def grants_apply(node: AmqpNode, broker: Broker) -> None:
+def grants_apply(node: Node, broker: Broker) -> None:
     broker.expect(403, "DELETE", "queues/shop/jobs", Origin="http://elsewhere.example")
     node.waybill.call("user", "add", "root", "--administer", "--local")
     token = node.waybill.objects("user", "add", "clerk", "--token", "--monitor", "waybill.vhost.shop.jobs")[0]["token"]
@@ -257,14 +257,14 @@ def main() -> None:
             with a_rabbitmq(work, management_port=port) as address:
                 return run_alike(Broker(address, port, work))
         binaries, listen = parse_bin(__doc__), f"--http.listen=127.0.0.1:{port}"
-        with AmqpNode(binaries, work, listen) as node:
-            run_alike(Broker(node.address, port, work))
-        with AmqpNode(binaries, work, listen, "--http.access=read-only") as node:
-            Broker(node.address, port, work).expect(401, "DELETE", "queues/shop/jobs")
-        with AmqpNode(binaries, work, listen) as node:
+        with amqp_node(binaries, work, listen) as node:
+            run_alike(Broker(node.amqp, port, work))
+        with amqp_node(binaries, work, listen, "--http.access=read-only") as node:
+            Broker(node.amqp, port, work).expect(401, "DELETE", "queues/shop/jobs")
+        with amqp_node(binaries, work, listen) as node:
             for scene in (apply_lists_what_it_cannot_take, unknown_counts_are_left_out, names_are_found_in_any_case,
                           a_host_keeps_its_default_queue_type, grants_apply):
-                scene(node, Broker(node.address, port, work))
+                scene(node, Broker(node.amqp, port, work))
                 say(scene.__name__.replace("_", " "))
 
 

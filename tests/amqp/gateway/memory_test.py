@@ -16,11 +16,11 @@ import tempfile
 from typing import Iterator
 
 sys.dont_write_bytecode = True
-from clients import PATIENCE, AmqpNode, confirming, connect, ready_in  # noqa: E402
+from clients import PATIENCE, amqp_node, confirming, connect, ready_in  # noqa: E402
 from support import bare_amqp  # noqa: E402
 from support.bare_amqp import ACK, BODY, DELIVER, HEADER, METHOD, NO_TABLE, frame, short  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import ask_http, free_port, parse_bin  # noqa: E402
+from support.programs import Node, ask_http, free_port, parse_bin  # noqa: E402
 
 MIB = 1 << 20
 BOUND = 128 * MIB
@@ -30,7 +30,7 @@ PIECE = 100_000
 HTTP = f"127.0.0.1:{free_port()}"
 
 
-def status_bytes(node: AmqpNode, name: str) -> int:
+def status_bytes(node: Node, name: str) -> int:
     found = re.findall(rf"{name}:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())
     return int(found[0]) * 1024
 
@@ -46,8 +46,8 @@ def frames_of(queue: str, channel: int = 1) -> list[bytes]:
 
 
 @contextlib.contextmanager
-def publishers(node: AmqpNode, count: int) -> Iterator[list[bare_amqp.Connection]]:
-    clients = [bare_amqp.Connection(int(node.address.split(":")[1])) for _ in range(count)]
+def publishers(node: Node, count: int) -> Iterator[list[bare_amqp.Connection]]:
+    clients = [bare_amqp.Connection(int(node.amqp.split(":")[1])) for _ in range(count)]
     try:
         for each in clients:
             each.call((85, 10), b"\0", (85, 11))
@@ -70,8 +70,8 @@ def next_delivery(consumer: bare_amqp.Connection) -> tuple[bytes, bytes]:
     return arguments[1:1 + arguments[0]], body
 
 
-def one_message_to_many_queues_whose_consumer_reads_late(node: AmqpNode) -> None:
-    with connect(node.address, heartbeat=0) as connection, publishers(node, 1) as (late,):
+def one_message_to_many_queues_whose_consumer_reads_late(node: Node) -> None:
+    with connect(node.amqp, heartbeat=0) as connection, publishers(node, 1) as (late,):
         channel = confirming(connection)
         for number in range(MANY):
             channel.queue_declare(f"q{number}")
@@ -88,10 +88,10 @@ def one_message_to_many_queues_whose_consumer_reads_late(node: AmqpNode) -> None
         must("each queue had it once", len(tags) == MANY)
 
 
-def messages_that_go_back_for_lack_of_memory_keep_their_order(node: AmqpNode) -> None:
+def messages_that_go_back_for_lack_of_memory_keep_their_order(node: Node) -> None:
     queues, count = 10, 40
     denials = metric('waybill_memory_pool_denials_total{pool="deliveries"}')
-    with connect(node.address) as connection, publishers(node, 1) as (slow,):
+    with connect(node.amqp) as connection, publishers(node, 1) as (slow,):
         channel = confirming(connection)
         for number in range(queues):
             channel.queue_declare(f"ordered{number}")
@@ -124,16 +124,16 @@ def send_together(clients: list[bare_amqp.Connection], wire: bytes) -> None:
                     sending.unregister(line)
 
 
-def many_publishers_at_once_take_turns(node: AmqpNode) -> None:
+def many_publishers_at_once_take_turns(node: Node) -> None:
     with publishers(node, MANY) as clients:
         send_together(clients, b"".join(frames_of("q0")))
         for each in clients:
             each.expect(ACK)
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         must("all messages are there", ready_in(connection.channel(), "q0") == MANY)
 
 
-def interleaved_messages_beyond_the_memory_are_all_finished(node: AmqpNode) -> None:
+def interleaved_messages_beyond_the_memory_are_all_finished(node: Node) -> None:
     channels = range(1, 7)
     wire = b"".join(b"".join(together) for together in zip(*(frames_of("q1", each) for each in channels)))
     with publishers(node, 20) as clients:
@@ -148,7 +148,7 @@ def interleaved_messages_beyond_the_memory_are_all_finished(node: AmqpNode) -> N
                 each.expect(ACK)
 
 
-def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> None:
+def abandoned_messages_block_a_publisher_only_for_a_while(node: Node) -> None:
     with publishers(node, 40) as stalled, contextlib.ExitStack() as stack:
         for each in stalled:
             each.socket.sendall(b"".join(frames_of("q2"))[:1000])
@@ -160,7 +160,7 @@ def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> Non
         assert native.stdin
         native.stdin.write(b"x" * len(MESSAGE))
         native.stdin.close()
-        connection = stack.enter_context(connect(node.address, heartbeat=2))
+        connection = stack.enter_context(connect(node.amqp, heartbeat=2))
         heard = []
         connection.add_on_connection_blocked_callback(lambda _, told: heard.append(told.method.reason))
         connection.add_on_connection_unblocked_callback(lambda *_: heard.append("unblocked"))
@@ -182,7 +182,7 @@ def abandoned_messages_block_a_publisher_only_for_a_while(node: AmqpNode) -> Non
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
-            AmqpNode(binaries, pathlib.Path(folder), f"--memory.bytes-max={BOUND}", f"--http.listen={HTTP}") as node:
+            amqp_node(binaries, pathlib.Path(folder), f"--memory.bytes-max={BOUND}", f"--http.listen={HTTP}") as node:
         idle = status_bytes(node, "VmRSS")
         for scene in (one_message_to_many_queues_whose_consumer_reads_late,
                       messages_that_go_back_for_lack_of_memory_keep_their_order, many_publishers_at_once_take_turns,

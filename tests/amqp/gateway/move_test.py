@@ -21,7 +21,7 @@ sys.dont_write_bytecode = True
 from clients import connect, next_message, ready_in  # noqa: E402
 from move_tasks import app  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 from support.programs import free_port, run  # noqa: E402
 from support.rabbitmq import a_rabbitmq, kill_group  # noqa: E402
 
@@ -62,7 +62,7 @@ def fill(address: str, counts: dict[str, int]) -> None:
             app.send_task("note", [number], priority=number % 10, connection=connection)
 
 
-def kill_the_leader_midway(cluster: LocalCluster, leader: str, address: str, pid: int, count: int) -> None:
+def kill_the_leader_midway(cluster: Cluster, leader: str, address: str, pid: int, count: int) -> None:
     with connect(address, vhost="shop") as shop:
         channel = shop.channel()
         moved = until("the shovel has begun", lambda: (ready := ready_in(channel, "orders")) >= count // 20 and ready, TIMEOUT)
@@ -110,9 +110,9 @@ def routes_and_policies_work(address: str) -> None:
         must("the policy's dead-letter exchange gets it", next_message(channel, "failed", True)[2] == b"bad")
 
 
-def move(cluster: LocalCluster, work: pathlib.Path, count: int) -> str:
+def move(cluster: Cluster, work: pathlib.Path, count: int) -> str:
     """@returns the AMQP address of a node that has survived"""
-    addresses = cluster.amqp_addresses()
+    addresses = cluster.addresses("amqp")
     page = PAGE.read_text()
     definitions, shovels, check = re.findall(r"```sh\n(.*?)```", page, re.S)
     (work / "shovels.py").write_text(re.findall(r"```python\n(.*?)```", page, re.S)[0])
@@ -131,12 +131,12 @@ def move(cluster: LocalCluster, work: pathlib.Path, count: int) -> str:
     until("RabbitMQ has counted its messages", lambda: {"name": "orders", "messages": count} in left_in_rabbitmq())
     leader = cluster.await_in_sync()[ORDERS, 0]["leader"].rsplit("-", 1)[-1]
     survivor = next(address for name, address in addresses.items() if name != leader)
-    pid = cluster.processes()[leader]
+    pid = cluster.pids()[leader]
     with subprocess.Popen(["sh", "-ec", shovels], cwd=work, env=environment) as shoveling:
         kill_the_leader_midway(cluster, leader, survivor, pid, count)
     must("the shovels are created", shoveling.returncode == 0)
     until("RabbitMQ is empty", lambda: not left_in_rabbitmq(), TIMEOUT, left_in_rabbitmq)
-    cluster.act("start", leader)
+    cluster.start(leader)
     cluster.await_in_sync()
     say(shell(check))
     return survivor
@@ -151,7 +151,7 @@ def main() -> None:
     with contextlib.ExitStack() as stack:
         work = pathlib.Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="waybill-amqp-")))
         (work / ".rabbitmqadmin.conf").write_text(f"[default]\nhostname = 127.0.0.1\nport = {port}\n")
-        cluster = stack.enter_context(LocalCluster(options.bin, work))
+        cluster = stack.enter_context(Cluster(options.bin, work))
         with a_rabbitmq(work / "rabbitmq", "rabbitmq_shovel", definitions=json.dumps(DEFINITIONS), management_port=port) as old:
             fill(old, counts)
             address = move(cluster, work, options.messages)

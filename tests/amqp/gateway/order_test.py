@@ -14,9 +14,9 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, Channel, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
+from clients import Channel, amqp_node, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import free_port, parse_bin  # noqa: E402
+from support.programs import Node, free_port, parse_bin  # noqa: E402
 from support.rabbitmq import a_rabbitmq  # noqa: E402
 
 MIXED = [("d", None), ("c", 1), ("a", 5), ("e", 0), ("b", 9)]
@@ -150,7 +150,7 @@ ALIKE = (the_highest_priority_goes_first, a_requeued_message_keeps_its_priority,
 # ---- On Waybill
 
 
-def native_clients_have_priorities_too(node: AmqpNode) -> None:
+def native_clients_have_priorities_too(node: Node) -> None:
     cli = node.waybill
     cli.call("topic", "create", "jobs")
     cli.call("group", "set", "jobs", "workers", "--priorities", "5")
@@ -162,7 +162,7 @@ def native_clients_have_priorities_too(node: AmqpNode) -> None:
     must("a group cannot be ordered as well", status != 0 and "priorities" in said, said)
 
 
-def http_clients_have_them_too(node: AmqpNode, http: str) -> None:
+def http_clients_have_them_too(node: Node, http: str) -> None:
     def post(path: str, body: str = "") -> Any:
         with urllib.request.urlopen(f"http://{http}/v1/topics/mail/{path}", body.encode(), timeout=60) as answer:
             return json.load(answer)
@@ -178,12 +178,12 @@ def http_clients_have_them_too(node: AmqpNode, http: str) -> None:
     must("and then the next", [each["body"] for each in post("groups/senders/take")["messages"]] == ["later"])
 
 
-def priorities_survive_a_crash(node: AmqpNode) -> None:
-    with connect(node.address) as connection:
+def priorities_survive_a_crash(node: Node) -> None:
+    with connect(node.amqp) as connection:
         filled(connection, "kept", MIXED * 20, {"x-max-priority": 5})
     node.kill()
-    node.begin()
-    with connect(node.address) as connection:
+    node.start()
+    with connect(node.amqp) as connection:
         Consumer(connection, "kept").expect("ab" * 20 + "c" * 20 + "de" * 20)
     must("the books balance", node.waybill.audit()[0] == 0)
 
@@ -201,8 +201,8 @@ def main() -> None:
             with a_rabbitmq(pathlib.Path(folder)) as address:
                 return run_alike(address)
         http = f"127.0.0.1:{free_port()}"
-        with AmqpNode(parse_bin(__doc__), pathlib.Path(folder), f"--http.listen={http}") as node:
-            run_alike(node.address)
+        with amqp_node(parse_bin(__doc__), pathlib.Path(folder), f"--http.listen={http}") as node:
+            run_alike(node.amqp)
             native_clients_have_priorities_too(node)
             http_clients_have_them_too(node, http)
             priorities_survive_a_crash(node)

@@ -12,15 +12,15 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, exists, next_message, ready_in, refused  # noqa: E402
+from clients import amqp_node, bodies_of, confirming, connect, exists, letters_of, next_message, ready_in, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.programs import Node, parse_bin  # noqa: E402
 
 TIMED_MAX = 100
 
 
-def closes_connection(node: AmqpNode, code: int, work: Any) -> None:
-    connection = connect(node.address)
+def closes_connection(node: Node, code: int, work: Any) -> None:
+    connection = connect(node.amqp)
     try:
         work(connection.channel())
         connection.close()
@@ -30,7 +30,7 @@ def closes_connection(node: AmqpNode, code: int, work: Any) -> None:
         must(f"the connection closes with {code}", False)
 
 
-def a_group_is_not_taken_for_a_queue(node: AmqpNode, connection: Any) -> None:
+def a_group_is_not_taken_for_a_queue(node: Node, connection: Any) -> None:
     node.waybill.call("topic", "create", "orders")
     with refused(connection, 406, "is a group of a topic") as channel:
         channel.queue_declare("orders/retry", arguments={"x-message-ttl": 100})
@@ -41,13 +41,13 @@ def a_group_is_not_taken_for_a_queue(node: AmqpNode, connection: Any) -> None:
         channel.exchange_declare("rest", arguments={"alternate-exchange": "waybill.topics"})
 
 
-def no_queue_goes_with_what_others_need(node: AmqpNode, connection: Any) -> None:
+def no_queue_goes_with_what_others_need(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("buried")
     channel.basic_publish("", "buried", "x")
     channel.basic_reject(next_message(channel, "buried")[0].delivery_tag, requeue=False)
-    until("it is a dead letter", lambda: node.letters("buried"))
-    with connect(node.address) as stranger, refused(stranger, 406, "not empty") as other:
+    until("it is a dead letter", lambda: letters_of(node, "buried"))
+    with connect(node.amqp) as stranger, refused(stranger, 406, "not empty") as other:
         other.queue_delete("buried", if_empty=True)
     node.waybill.call("topic", "create", "native", "--partitions", "1")
     node.waybill.call("group", "set", "native", "queue")
@@ -60,7 +60,7 @@ def no_queue_goes_with_what_others_need(node: AmqpNode, connection: Any) -> None
     closes_connection(node, 540, lambda other: other.flow(False))
 
 
-def a_letter_reaches_each_queue_once_while_one_refuses(node: AmqpNode, connection: Any) -> None:
+def a_letter_reaches_each_queue_once_while_one_refuses(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.exchange_declare("failed", "fanout")
     channel.queue_declare("work", arguments={"x-dead-letter-exchange": "failed"})
@@ -73,20 +73,20 @@ def a_letter_reaches_each_queue_once_while_one_refuses(node: AmqpNode, connectio
     channel.basic_reject(next_message(channel, "work")[0].delivery_tag, requeue=False)
     until("the letter waits", lambda: "amqp-letters-waiting" in node.waybill.try_call("alarms")[1])
     channel.queue_purge("refuses")
-    until("the letter has gone on", lambda: not node.letters("work"))
+    until("the letter has gone on", lambda: not letters_of(node, "work"))
     must("each has it once", (bodies_of(channel, "takes"), bodies_of(channel, "refuses")) == (["job"], ["job"]))
 
 
-def a_small_frame_max_buries_nothing(node: AmqpNode, connection: Any) -> None:
+def a_small_frame_max_buries_nothing(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("wide")
     channel.basic_publish("", "wide", "x", pika.BasicProperties(headers={"note": "n" * 5000}))
-    with connect(node.address, frame_max=4096) as narrow, refused(narrow, 406, "frame-max") as other:
+    with connect(node.amqp, frame_max=4096) as narrow, refused(narrow, 406, "frame-max") as other:
         other.basic_get("wide")
     must("another consumer gets it", next_message(channel, "wide")[2] == b"x")
 
 
-def routing_has_bounded_work(node: AmqpNode, connection: Any) -> None:
+def routing_has_bounded_work(node: Node, connection: Any) -> None:
     with refused(connection, 406, "more than 8") as channel:
         channel.queue_declare("hashes")
         channel.queue_bind("hashes", "amq.topic", "#." * 9)
@@ -94,10 +94,10 @@ def routing_has_bounded_work(node: AmqpNode, connection: Any) -> None:
         channel.basic_publish("amq.topic", "a", "x", pika.BasicProperties(headers={"CC": ["a"] * 101}))
 
 
-def a_client_that_never_reads_leaves_its_messages_to_others(node: AmqpNode, connection: Any) -> None:
+def a_client_that_never_reads_leaves_its_messages_to_others(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("heavy")
-    with connect(node.address) as stalled:
+    with connect(node.amqp) as stalled:
         deaf = stalled.channel()
         for _ in range(10):
             deaf.basic_consume("heavy", lambda *_: None)
@@ -109,16 +109,16 @@ def a_client_that_never_reads_leaves_its_messages_to_others(node: AmqpNode, conn
         until("it gets them once it reads", lambda: stalled.process_data_events(0.05) or ready_in(channel, "heavy") == 0)
 
 
-def a_responder_may_look_for_its_asker(node: AmqpNode, connection: Any) -> None:
+def a_responder_may_look_for_its_asker(node: Node, connection: Any) -> None:
     asker = confirming(connection)
     asker.queue_declare("questions")
     asker.basic_consume("amq.rabbitmq.reply-to", print, auto_ack=True)
     asker.basic_publish("", "questions", "?", pika.BasicProperties(reply_to="amq.rabbitmq.reply-to"))
-    with connect(node.address) as responder:
+    with connect(node.amqp) as responder:
         must("the asker is there", exists(responder, next_message(responder.channel(), "questions", True)[1].reply_to))
 
 
-def only_the_node_says_where_a_message_stood(node: AmqpNode, connection: Any) -> None:
+def only_the_node_says_where_a_message_stood(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("placed")
     for _ in range(2):
@@ -128,13 +128,13 @@ def only_the_node_says_where_a_message_stood(node: AmqpNode, connection: Any) ->
     must("they have the node's places", first["waybill-log"] == second.headers["waybill-log"] != "forged"
          and (first["waybill-place"], second.headers["waybill-place"]) == (0, 1), first)
     channel.basic_reject(delivery.delivery_tag, requeue=False)
-    until("it is a dead letter", lambda: node.letters("placed"))
+    until("it is a dead letter", lambda: letters_of(node, "placed"))
     node.waybill.call("dlq", "redrive", "placed", "--group", "queue", "--all")
     must("a redrive keeps the place", next(deliveries)[1].headers == second.headers)
 
 
-def log_of(node: AmqpNode) -> str:
-    return pathlib.Path(node.log.name).read_text()
+def log_of(node: Node) -> str:
+    return node.log.read_text()
 
 
 def dead_letters_to(queue: str, **more: Any) -> dict[str, Any]:
@@ -142,11 +142,11 @@ def dead_letters_to(queue: str, **more: Any) -> dict[str, Any]:
         "x-" + name.replace("_", "-"): value for name, value in more.items()}
 
 
-def no_queue_goes_with_letters_that_it_owes(node: AmqpNode, connection: Any) -> None:
+def no_queue_goes_with_letters_that_it_owes(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("owes-expiring", arguments=dead_letters_to("creditor", message_ttl=1, expires=2000))
     channel.basic_publish("", "owes-expiring", "expiring")
-    with connect(node.address) as leaving:
+    with connect(node.amqp) as leaving:
         other = confirming(leaving)
         other.queue_declare("owes-exclusive", exclusive=True, arguments=dead_letters_to("creditor"))
         other.queue_declare("owes-auto", auto_delete=True, arguments=dead_letters_to("creditor"))
@@ -163,14 +163,14 @@ def no_queue_goes_with_letters_that_it_owes(node: AmqpNode, connection: Any) -> 
               lambda: f"the queue 'owes-{kind}' is deleted" in log_of(node))
 
 
-def a_queue_that_is_declared_during_its_cleanup_stays(node: AmqpNode, connection: Any) -> None:
+def a_queue_that_is_declared_during_its_cleanup_stays(node: Node, connection: Any) -> None:
     arguments = dead_letters_to("nobody")  # a letter without a way on draws the cleanup out
-    broken = connect(node.address)
+    broken = connect(node.amqp)
     other = confirming(broken)
     other.queue_declare("mine", auto_delete=True, arguments=arguments)
     other.basic_publish("", "mine", "x")
     other.basic_reject(next(other.consume("mine"))[0].delivery_tag, requeue=False)
-    until("the letter waits", lambda: node.letters("mine"))
+    until("the letter waits", lambda: letters_of(node, "mine"))
     broken._impl._transport._sock.shutdown(socket.SHUT_RDWR)
     channel = confirming(connection)
     until("the consumer has left", lambda: channel.queue_declare("mine", passive=True).method.consumer_count == 0)
@@ -180,7 +180,7 @@ def a_queue_that_is_declared_during_its_cleanup_stays(node: AmqpNode, connection
     must("the queue works", next_message(channel, "mine")[2] == b"next")
 
 
-def the_largest_messages_survive_their_deaths(node: AmqpNode, connection: Any) -> None:
+def the_largest_messages_survive_their_deaths(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("large-failed")
     channel.queue_declare("large", arguments=dead_letters_to("large-failed"))
@@ -196,12 +196,12 @@ def the_largest_messages_survive_their_deaths(node: AmqpNode, connection: Any) -
     channel.basic_publish("", "large-copied", b"x" * (2**20 - 2_200), copies)
     for queue in "large-copied", "large-failed":
         channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=False)
-    until("it is a dead letter again", lambda: node.letters("large-failed"))
+    until("it is a dead letter again", lambda: letters_of(node, "large-failed"))
     node.waybill.call("dlq", "redrive", "large-failed", "--group", "queue", "--all", "--to", "large")
     must("it can be redriven to another queue", len(next_message(channel, "large", True)[2]) == 2**20 - 2_200)
 
 
-def a_retry_may_keep_its_headers(node: AmqpNode, connection: Any) -> None:
+def a_retry_may_keep_its_headers(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("retried")
     channel.queue_declare("delay-0", arguments=dead_letters_to("retried", message_ttl=1))
@@ -217,9 +217,9 @@ def a_retry_may_keep_its_headers(node: AmqpNode, connection: Any) -> None:
     until("a real circle still ends", lambda: "routes them in a cycle" in log_of(node))
 
 
-def cleanup_spares_an_exchange_that_was_declared_again(node: AmqpNode, connection: Any) -> None:
+def cleanup_spares_an_exchange_that_was_declared_again(node: Node, connection: Any) -> None:
     channel = connection.channel()
-    with connect(node.address) as earlier:
+    with connect(node.amqp) as earlier:
         old = earlier.channel()
         old.exchange_declare("news", "fanout", auto_delete=True)
         old.queue_bind(old.queue_declare("", exclusive=True).method.queue, "news")
@@ -231,7 +231,7 @@ def cleanup_spares_an_exchange_that_was_declared_again(node: AmqpNode, connectio
         other.exchange_declare("news", passive=True)
 
 
-def a_message_beyond_timed_max_gets_its_nack_at_once(node: AmqpNode, connection: Any) -> None:
+def a_message_beyond_timed_max_gets_its_nack_at_once(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("timed")
     nacked = 0
@@ -244,7 +244,7 @@ def a_message_beyond_timed_max_gets_its_nack_at_once(node: AmqpNode, connection:
     must("none has waited for its timeout", "timed did not accept the message" not in log_of(node))
 
 
-def headers_of_other_types_are_read_or_refused(node: AmqpNode, connection: Any) -> None:
+def headers_of_other_types_are_read_or_refused(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.exchange_declare("later", "x-delayed-message", arguments={"x-delayed-type": "fanout"})
     channel.queue_declare("mails")
@@ -261,14 +261,14 @@ def headers_of_other_types_are_read_or_refused(node: AmqpNode, connection: Any) 
         other.basic_consume("mails", print, arguments={"x-waybill-place": "perhaps"})
 
 
-def the_header_of_version_0_9_is_answered(node: AmqpNode, _: Any) -> None:
-    host, port = node.address.split(":")
+def the_header_of_version_0_9_is_answered(node: Node, _: Any) -> None:
+    host, port = node.amqp.split(":")
     with socket.create_connection((host, int(port))) as client, client.makefile("rb") as answer:
         client.sendall(b"AMQP\x01\x01\x00\x09")
         must("connection.start comes", answer.read(11)[7:] == b"\x00\x0a\x00\x0a")
 
 
-def consumers_that_share_a_prefetch_take_turns(node: AmqpNode, connection: Any) -> None:
+def consumers_that_share_a_prefetch_take_turns(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     names = [f"turn-{number}" for number in range(4)]
     channel.basic_qos(prefetch_count=1, global_qos=True)
@@ -287,8 +287,8 @@ def consumers_that_share_a_prefetch_take_turns(node: AmqpNode, connection: Any) 
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
-            AmqpNode(binaries, pathlib.Path(folder), f"--delivery.timed-max={TIMED_MAX}", "--amqp.confirm-timeout=2s",
-                     "--net.message-bytes-max=1MiB") as node:
+            amqp_node(binaries, pathlib.Path(folder), f"--delivery.timed-max={TIMED_MAX}", "--amqp.confirm-timeout=2s",
+                      "--net.message-bytes-max=1MiB") as node:
         for scene in (a_group_is_not_taken_for_a_queue, no_queue_goes_with_what_others_need,
                       a_letter_reaches_each_queue_once_while_one_refuses, a_small_frame_max_buries_nothing,
                       routing_has_bounded_work, a_client_that_never_reads_leaves_its_messages_to_others,
@@ -298,7 +298,7 @@ def main() -> None:
                       a_message_beyond_timed_max_gets_its_nack_at_once, headers_of_other_types_are_read_or_refused,
                       the_header_of_version_0_9_is_answered, consumers_that_share_a_prefetch_take_turns,
                       a_queue_that_is_declared_during_its_cleanup_stays):
-            with connect(node.address) as connection:
+            with connect(node.amqp) as connection:
                 scene(node, connection)
             say(scene.__name__.replace("_", " "))
 

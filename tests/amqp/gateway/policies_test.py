@@ -15,14 +15,15 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, Channel, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
+from clients import (Channel, amqp_node, bodies_of, confirming, connect, letters_of, next_message, ready_in,  # noqa: E402
+                     refused, topics_of)
 from support.checks import must, say, until  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.programs import Node, parse_bin  # noqa: E402
 
 TO_NOWHERE = {"dead-letter-exchange": "missing"}
 
 
-def set_policy(node: AmqpNode, queue: str, definition: dict[str, Any], priority: int = 0) -> None:
+def set_policy(node: Node, queue: str, definition: dict[str, Any], priority: int = 0) -> None:
     node.waybill.call("amqp", "policy", "set", f"{queue}-{priority}", f"^{queue}$", json.dumps(definition),
                       "--priority", str(priority), "--yes")
 
@@ -40,13 +41,13 @@ def await_expiry(channel: Channel, milliseconds: int) -> None:
     next_message(channel, "rung", True)
 
 
-def owed_letters_outlast_an_outranked_policy(node: AmqpNode, channel: Channel) -> None:
+def owed_letters_outlast_an_outranked_policy(node: Node, channel: Channel) -> None:
     channel.queue_declare("owed", arguments={"x-max-length": 2})
     set_policy(node, "owed", TO_NOWHERE)
     publish(channel, "owed", "1234")
     set_policy(node, "owed", {"consumer-timeout": 100_000}, priority=1)
     publish(channel, "owed", "5678")
-    until("only what came after the change is dropped", lambda: len(node.letters("owed")) == 4)
+    until("only what came after the change is dropped", lambda: len(letters_of(node, "owed")) == 4)
     until("the alarm says why", lambda: "has no dead-letter exchange" in node.waybill.try_call("alarms")[1])
     channel.queue_declare("found")
     set_policy(node, "owed", {"dead-letter-exchange": "", "dead-letter-routing-key": "found"}, priority=2)
@@ -54,7 +55,7 @@ def owed_letters_outlast_an_outranked_policy(node: AmqpNode, channel: Channel) -
     must("all that came before the change", bodies_of(channel, "found") == list("1234"))
 
 
-def only_owed_letters_keep_a_queue(node: AmqpNode, channel: Channel) -> None:
+def only_owed_letters_keep_a_queue(node: Node, channel: Channel) -> None:
     for queue in "kept", "free":
         channel.queue_declare(queue, auto_delete=True)
         set_policy(node, queue, TO_NOWHERE)
@@ -67,13 +68,13 @@ def only_owed_letters_keep_a_queue(node: AmqpNode, channel: Channel) -> None:
     for queue in "kept", "free":
         channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=False)
         channel.basic_cancel(channel.basic_consume(queue, print))
-    until("a later rejection does not keep its queue", lambda: "free" not in node.topics())
+    until("a later rejection does not keep its queue", lambda: "free" not in topics_of(node))
     with refused(channel.connection, 406, "not empty") as other:
         other.queue_delete("kept", if_empty=True)
-    must("an earlier one does", len(node.letters("kept")) == 1)
+    must("an earlier one does", len(letters_of(node, "kept")) == 1)
 
 
-def messages_in_flight_outlast_a_deleted_policy(node: AmqpNode, channel: Channel) -> None:
+def messages_in_flight_outlast_a_deleted_policy(node: Node, channel: Channel) -> None:
     set_policy(node, "busy", TO_NOWHERE | {"message-ttl": 200})
     channel.queue_declare("busy")
     hasty, sent = channel.connection.channel(), 0
@@ -85,22 +86,22 @@ def messages_in_flight_outlast_a_deleted_policy(node: AmqpNode, channel: Channel
         deleted.result()
     hasty.close()
     await_expiry(channel, 400)
-    until("each is waiting or a dead letter", lambda: ready_in(channel, "busy") + len(node.letters("busy")) == sent)
+    until("each is waiting or a dead letter", lambda: ready_in(channel, "busy") + len(letters_of(node, "busy")) == sent)
 
 
-def waiting_messages_outlast_a_deleted_policy_and_a_crash(node: AmqpNode, channel: Channel) -> None:
+def waiting_messages_outlast_a_deleted_policy_and_a_crash(node: Node, channel: Channel) -> None:
     set_policy(node, "delay", TO_NOWHERE | {"message-ttl": 1500})
     channel.queue_declare("delay")
     publish(channel, "delay", "123")
     node.waybill.call("amqp", "policy", "delete", "delay-0", "--yes")
     node.kill()
-    node.begin()
-    with connect(node.address) as connection:
+    node.start()
+    with connect(node.amqp) as connection:
         await_expiry(confirming(connection), 1500)
-    until("they are dead letters", lambda: len(node.letters("delay")) == 3)
+    until("they are dead letters", lambda: len(letters_of(node, "delay")) == 3)
 
 
-def expires_counts_from_the_policy(node: AmqpNode, channel: Channel) -> None:
+def expires_counts_from_the_policy(node: Node, channel: Channel) -> None:
     channel.queue_declare("idle.stored")
     channel.queue_declare("idle.memory", exclusive=True)
     await_expiry(channel, 1500)
@@ -112,7 +113,7 @@ def expires_counts_from_the_policy(node: AmqpNode, channel: Channel) -> None:
     until("both have expired", lambda: "idle." not in node.waybill.call("amqp", "queues"))
 
 
-def no_queue_takes_over_a_topic_to_discard_it(node: AmqpNode, channel: Channel) -> None:
+def no_queue_takes_over_a_topic_to_discard_it(node: Node, channel: Channel) -> None:
     node.waybill.call("topic", "create", "mine")
     node.waybill.call("group", "set", "mine", "queue")
     publish(channel, "mine", "123")
@@ -131,20 +132,20 @@ def no_queue_takes_over_a_topic_to_discard_it(node: AmqpNode, channel: Channel) 
     must("a limit that refuses takes it over whole", bodies_of(channel, "mine") == list("123"))
 
 
-def letters_outlast_a_lost_record(node: AmqpNode, channel: Channel) -> None:
+def letters_outlast_a_lost_record(node: Node, channel: Channel) -> None:
     """A topic without a record is what remains of a queue when the coordinator and all nodes forget it."""
     node.waybill.call("topic", "create", "forgotten")
     node.waybill.call("group", "set", "forgotten", "queue")
     channel.basic_publish("waybill.topics", "forgotten", "1", pika.BasicProperties(expiration="1"))
-    until("it expires", lambda: len(node.letters("forgotten")) == 1)
+    until("it expires", lambda: len(letters_of(node, "forgotten")) == 1)
     channel.queue_declare("forgotten")
     until("the alarm names the queue", lambda: any(
         "forgotten" in line and "has no dead-letter exchange" in line
         for line in node.waybill.try_call("alarms", "--json")[1].splitlines()))
-    must("the dead letter stays", len(node.letters("forgotten")) == 1)
+    must("the dead letter stays", len(letters_of(node, "forgotten")) == 1)
 
 
-def a_stream_has_the_retention_of_its_arguments_and_policy(node: AmqpNode, channel: Channel) -> None:
+def a_stream_has_the_retention_of_its_arguments_and_policy(node: Node, channel: Channel) -> None:
     def retention(topic: str) -> Any:
         return node.waybill.objects("topic", "describe", topic)[0]["retention"]
 
@@ -158,11 +159,11 @@ def a_stream_has_the_retention_of_its_arguments_and_policy(node: AmqpNode, chann
     until("and so does a policy", lambda: retention("ruled") == retention("alike"))
 
 
-def in_trash(node: AmqpNode, queue: str, field: str) -> int:
+def in_trash(node: Node, queue: str, field: str) -> int:
     return sum(each[field] for each in node.waybill.objects("trash", "list", queue))
 
 
-def a_consumer_at_the_end_of_a_stream_leaves_the_backlog_to_the_trash(node: AmqpNode, channel: Channel) -> None:
+def a_consumer_at_the_end_of_a_stream_leaves_the_backlog_to_the_trash(node: Node, channel: Channel) -> None:
     channel.queue_declare("tailed", durable=True, arguments={"x-queue-type": "stream"})
     publish(channel, "tailed", "abcdefgh")
     channel.basic_qos(prefetch_count=1)
@@ -178,22 +179,22 @@ def a_consumer_at_the_end_of_a_stream_leaves_the_backlog_to_the_trash(node: Amqp
     must("all are back, but for the few that the first consumer has received", found.endswith("efgh"), found)
 
 
-def a_letter_forwarded_to_memory_goes_to_the_trash(node: AmqpNode, channel: Channel) -> None:
+def a_letter_forwarded_to_memory_goes_to_the_trash(node: Node, channel: Channel) -> None:
     channel.queue_declare("volatile", exclusive=True)
     channel.queue_declare("stored")
     for target in "volatile", "stored":
         channel.queue_declare(f"to-{target}", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": target})
         publish(channel, f"to-{target}", "a")
         channel.basic_reject(next_message(channel, f"to-{target}")[0].delivery_tag, requeue=False)
-        until("it is forwarded", lambda: ready_in(channel, target) == 1 and not node.letters(f"to-{target}"))
+        until("it is forwarded", lambda: ready_in(channel, target) == 1 and not letters_of(node, f"to-{target}"))
     must("only that one", [in_trash(node, each, "dead_letters") for each in ("to-volatile", "to-stored")] == [1, 0])
 
 
-def policy_of(node: AmqpNode, queue: str) -> Any:
+def policy_of(node: Node, queue: str) -> Any:
     return next(each["policy"] for each in node.waybill.objects("amqp", "queues") if each["name"] == queue)
 
 
-def a_policy_with_a_key_of_another_type_is_passed_over(node: AmqpNode, channel: Channel) -> None:
+def a_policy_with_a_key_of_another_type_is_passed_over(node: Node, channel: Channel) -> None:
     for kind in "classic", "quorum", "stream":
         channel.queue_declare(f"typed.{kind}", durable=True, arguments={"x-queue-type": kind})
     set_policy(node, "typed.*", {"consumer-timeout": 100_000})
@@ -207,7 +208,7 @@ def a_policy_with_a_key_of_another_type_is_passed_over(node: AmqpNode, channel: 
         must(f"{definition} applies to {suited}", found == suited, found)
 
 
-def a_policy_can_make_a_queue_keep_more(node: AmqpNode, channel: Channel) -> None:
+def a_policy_can_make_a_queue_keep_more(node: Node, channel: Channel) -> None:
     channel.queue_declare("brief", durable=True, arguments={"x-queue-type": "stream", "x-max-age": "1s", "x-max-length-bytes": 9})
     channel.queue_declare("lasting", durable=True,
                           arguments={"x-queue-type": "stream", "x-max-age": "30D", "x-max-length-bytes": 10**9})
@@ -229,7 +230,7 @@ def confirmed_of(channel: Channel, queue: str, bodies: str) -> list[str]:
     return confirmed
 
 
-def a_queue_in_memory_follows_its_policy_at_once(node: AmqpNode, channel: Channel) -> None:
+def a_queue_in_memory_follows_its_policy_at_once(node: Node, channel: Channel) -> None:
     set_policy(node, "inbox.*", {"overflow": "reject-publish"})
     for queue in "inbox.1", "inbox.2", "inbox.3":
         channel.queue_declare(queue, exclusive=True, arguments={"x-max-length": 2})
@@ -241,7 +242,7 @@ def a_queue_in_memory_follows_its_policy_at_once(node: AmqpNode, channel: Channe
     must("but it drops nothing that is meant for an exchange", bodies_of(channel, "unstored") == list("12345"))
 
 
-def earlier_rejections_are_not_forwarded(node: AmqpNode, channel: Channel) -> None:
+def earlier_rejections_are_not_forwarded(node: Node, channel: Channel) -> None:
     def reject(body: str) -> None:
         publish(channel, "rejecting", body)
         channel.basic_reject(next_message(channel, "rejecting")[0].delivery_tag, requeue=False)
@@ -250,11 +251,11 @@ def earlier_rejections_are_not_forwarded(node: AmqpNode, channel: Channel) -> No
         channel.queue_declare(queue)
     for waiting in 1, 2:
         reject("x")
-        until("it is a dead letter", lambda: len(node.letters("rejecting")) == waiting)
+        until("it is a dead letter", lambda: len(letters_of(node, "rejecting")) == waiting)
         set_policy(node, "rejecting", {"dead-letter-exchange": "", "dead-letter-routing-key": "retries"})
         reject("y")
         must("only the later one goes on", next_message(channel, "retries", True)[2] == b"y")
-        until("the earlier ones wait for a redrive", lambda: len(node.letters("rejecting")) == waiting)
+        until("the earlier ones wait for a redrive", lambda: len(letters_of(node, "rejecting")) == waiting)
         node.waybill.call("amqp", "policy", "delete", "rejecting-0", "--yes")
     must("nothing else has come", not bodies_of(channel, "retries"))
 
@@ -262,7 +263,7 @@ def earlier_rejections_are_not_forwarded(node: AmqpNode, channel: Channel) -> No
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
-            AmqpNode(binaries, pathlib.Path(folder), "--partitions.retention-interval=200ms") as node:
+            amqp_node(binaries, pathlib.Path(folder), "--partitions.retention-interval=200ms") as node:
         for scene in (
             owed_letters_outlast_an_outranked_policy,
             only_owed_letters_keep_a_queue,
@@ -279,7 +280,7 @@ def main() -> None:
             a_queue_in_memory_follows_its_policy_at_once,
             earlier_rejections_are_not_forwarded,
         ):
-            scene(node, confirming(connect(node.address)))
+            scene(node, confirming(connect(node.amqp)))
             say(scene.__name__.replace("_", " "))
 
 

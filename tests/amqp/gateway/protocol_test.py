@@ -15,10 +15,10 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, next_message, refused  # noqa: E402
+from clients import amqp_node, bodies_of, confirming, connect, next_message, refused  # noqa: E402
 from support import bare_amqp  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import ask_http, free_port, parse_bin  # noqa: E402
+from support.programs import Node, ask_http, free_port, parse_bin  # noqa: E402
 from support.rabbitmq import a_rabbitmq  # noqa: E402
 
 MIB = 1 << 20
@@ -128,12 +128,12 @@ ALIKE = (a_body_of_16_mib_has_its_headers_on_top, a_large_body_reaches_a_consume
          the_trace_exchange_exists, wrong_frames_close_the_connection)
 
 
-def the_metrics_follow_a_client(node: AmqpNode, http: str) -> None:
+def the_metrics_follow_a_client(node: Node, http: str) -> None:
     def expect(wanted: dict[str, int]) -> None:
         lines = {f"waybill_amqp_{name} {value}" for name, value in wanted.items()}
         until(f"the metrics have {lines}", lambda: lines <= set(ask_http(http, "/metrics")[1].splitlines()))
 
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         with refused(connection, 406, "larger than configured max size 16777216") as channel:
             channel.basic_publish("", "counted", LARGEST + b"x")
         channel = confirming(connection)
@@ -164,9 +164,9 @@ def main() -> None:
             with a_rabbitmq(pathlib.Path(folder)) as address:
                 return run_alike(address)
         http = f"127.0.0.1:{free_port()}"
-        with AmqpNode(parse_bin(__doc__), pathlib.Path(folder), f"--http.listen={http}") as node:
+        with amqp_node(parse_bin(__doc__), pathlib.Path(folder), f"--http.listen={http}") as node:
             the_metrics_follow_a_client(node, http)
-            run_alike(node.address)
+            run_alike(node.amqp)
             must("the books balance", node.waybill.audit()[0] == 0)
 
 

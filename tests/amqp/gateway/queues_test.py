@@ -12,12 +12,13 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, exists, next_message, ready_in, refused  # noqa: E402
+from clients import (amqp_node, bodies_of, confirming, connect, exists, letters_of, next_message, ready_in, refused,  # noqa: E402
+                     topics_of)
 from support.checks import must, say, until  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.programs import Node, parse_bin  # noqa: E402
 
 
-def topics_are_open_to_both_sides(node: AmqpNode, connection: Any) -> None:
+def topics_are_open_to_both_sides(node: Node, connection: Any) -> None:
     node.waybill.call("topic", "create", "orders", "--partitions", "3")
     channel = confirming(connection)
     channel.queue_declare("orders/billing")
@@ -42,7 +43,7 @@ def topics_are_open_to_both_sides(node: AmqpNode, connection: Any) -> None:
     must("a queue's name with a slash is a queue of its own", ready_in(channel, "mail/retry") == 0)
 
 
-def attempts_end_in_a_dead_letter(node: AmqpNode, connection: Any) -> None:
+def attempts_end_in_a_dead_letter(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     for queue, arguments, deliveries in ("usual", {"x-waybill-fail-for": 0}, 20), ("strict", {"x-delivery-limit": 2}, 3):
         channel.queue_declare(queue, arguments=arguments)
@@ -52,7 +53,7 @@ def attempts_end_in_a_dead_letter(node: AmqpNode, connection: Any) -> None:
             seen.append((got[0].redelivered, (got[1].headers or {}).get("x-delivery-count")))
             channel.basic_nack(got[0].delivery_tag)
         must(f"{deliveries} deliveries", seen == [(False, None)] + [(True, n) for n in range(1, deliveries)], seen)
-        must("it is a dead letter", [each["attempts"] for each in node.letters(queue)] == [deliveries])
+        must("it is a dead letter", [each["attempts"] for each in letters_of(node, queue)] == [deliveries])
     node.waybill.call("dlq", "redrive", "strict", "--group", "queue", "--all")
     must("a redrive brings it back", next_message(channel, "strict")[2] == b"poison")
     channel.close()
@@ -60,8 +61,8 @@ def attempts_end_in_a_dead_letter(node: AmqpNode, connection: Any) -> None:
     must("a clean close counts nothing", delivery.redelivered and "x-delivery-count" not in (properties.headers or {}))
 
 
-def a_client_that_vanishes_counts_an_attempt(node: AmqpNode, connection: Any) -> None:
-    other = connect(node.address)
+def a_client_that_vanishes_counts_an_attempt(node: Node, connection: Any) -> None:
+    other = connect(node.amqp)
     channel = confirming(other)
     channel.queue_declare("held")
     own = channel.queue_declare("", exclusive=True).method.queue
@@ -74,10 +75,10 @@ def a_client_that_vanishes_counts_an_attempt(node: AmqpNode, connection: Any) ->
     until("the exclusive queue is gone", lambda: not exists(connection, own))
 
 
-def gathered_acks_reach_their_queues(node: AmqpNode, connection: Any) -> None:
+def gathered_acks_reach_their_queues(node: Node, connection: Any) -> None:
     """One ack for 100 queues is more calls than a loop sends at once."""
     queues = [f"wide-{number}" for number in range(100)]
-    channel, reader = confirming(connection), connect(node.address)
+    channel, reader = confirming(connection), connect(node.amqp)
     reading, got = reader.channel(), []
     for queue in queues:
         channel.queue_declare(queue)
@@ -110,7 +111,7 @@ def is_deleted_if_empty(connection: Any, queue: str) -> bool:
     return True
 
 
-def dead_letters_go_round_a_retry_queue(node: AmqpNode, connection: Any) -> None:
+def dead_letters_go_round_a_retry_queue(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.exchange_declare("failed", "fanout")
     channel.queue_declare("work", arguments={"x-dead-letter-exchange": "failed"})
@@ -127,10 +128,10 @@ def dead_letters_go_round_a_retry_queue(node: AmqpNode, connection: Any) -> None
     must("it has died twice in each", [(each["queue"], each["reason"], each["count"]) for each in deaths]
          == [("wait", "expired", 2), ("work", "rejected", 2)], deaths)
     must("each queue of the exchange got it", ready_in(channel, "copy") >= 1)
-    until("no letter is left", lambda: not node.letters("work") and not node.letters("wait"))
+    until("no letter is left", lambda: not letters_of(node, "work") and not letters_of(node, "wait"))
 
 
-def what_expires_is_counted(node: AmqpNode, connection: Any) -> None:
+def what_expires_is_counted(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("brief")
     channel.basic_publish("", "brief", "rejected")
@@ -141,7 +142,7 @@ def what_expires_is_counted(node: AmqpNode, connection: Any) -> None:
         return node.waybill.audit()[1]["brief", 0]["groups"][0]
     until("the books have it as expired, and gone", lambda: (books()["expired"], books()["purged"]) == (1, 1))
     must("the books say so", "(1 had expired)" in " ".join(node.waybill.try_call("audit", "brief")[1].split()))
-    must("the rejected one stays", len(node.letters("brief")) == 1)
+    must("the rejected one stays", len(letters_of(node, "brief")) == 1)
     channel.exchange_declare("later", "x-delayed-message", arguments={"x-delayed-type": "fanout"})
     channel.queue_bind("brief", "later")
     for body, delay in ("in an hour", 3_600_000), ("soon", 50):
@@ -149,12 +150,12 @@ def what_expires_is_counted(node: AmqpNode, connection: Any) -> None:
     must("a delay holds a message back", next_message(channel, "brief")[2] == b"soon" and not bodies_of(channel, "brief"))
 
 
-def queues_go_only_as_their_owner_said(node: AmqpNode, connection: Any) -> None:
+def queues_go_only_as_their_owner_said(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     channel.queue_declare("unused", arguments={"x-expires": 200})
     channel.queue_declare("used", arguments={"x-expires": 1000}, auto_delete=True)
     tag = channel.basic_consume("used", print, exclusive=True)
-    until("the unused queue is gone", lambda: "unused" not in node.topics())
+    until("the unused queue is gone", lambda: "unused" not in topics_of(node))
     with refused(connection, 403, "exclusive use") as other:
         other.basic_consume("used", print)
     with refused(connection, 406, "in use") as other:
@@ -166,7 +167,7 @@ def queues_go_only_as_their_owner_said(node: AmqpNode, connection: Any) -> None:
         channel.basic_publish("", "full", body)
     held = next_message(channel, "full")[0]
     must("a purge leaves what is out", channel.queue_purge("full").method.message_count == 1)
-    with connect(node.address) as stranger, refused(stranger, 406, "not empty") as other:
+    with connect(node.amqp) as stranger, refused(stranger, 406, "not empty") as other:
         other.queue_delete("full", if_empty=True)
     channel.basic_ack(held.delivery_tag)
     channel.queue_delete("full", if_empty=True)
@@ -175,7 +176,7 @@ def queues_go_only_as_their_owner_said(node: AmqpNode, connection: Any) -> None:
     must("a queue without its topic is declared anew", channel.queue_declare("full", durable=True).method.queue == "full")
 
 
-def a_transaction_takes_effect_at_its_commit(node: AmqpNode, connection: Any) -> None:
+def a_transaction_takes_effect_at_its_commit(node: Node, connection: Any) -> None:
     channel, looking = connection.channel(), confirming(connection)
     for queue in "tx-in", "tx-out":
         channel.queue_declare(queue)
@@ -191,7 +192,7 @@ def a_transaction_takes_effect_at_its_commit(node: AmqpNode, connection: Any) ->
     must("both or neither", (bodies_of(looking, "tx-in"), bodies_of(looking, "tx-out")) == ([], ["committed"]))
 
 
-def prefetch_follows_at_once(node: AmqpNode, connection: Any) -> None:
+def prefetch_follows_at_once(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     got: list[int] = []
 
@@ -216,9 +217,9 @@ def prefetch_follows_at_once(node: AmqpNode, connection: Any) -> None:
     must("the rest is back", sum(ready_in(connection.channel(), queue) for queue in ("first", "second")) == 15)
 
 
-def everything_outlives_a_kill(node: AmqpNode) -> None:
+def everything_outlives_a_kill(node: Node) -> None:
     name = "zahlungen: ä@b; 100%"
-    channel = confirming(connect(node.address))
+    channel = confirming(connect(node.amqp))
     channel.exchange_declare(name, "topic")
     channel.queue_declare(name)
     own = channel.queue_declare("", exclusive=True, arguments={"x-dead-letter-exchange": name}).method.queue  # is stored
@@ -227,20 +228,20 @@ def everything_outlives_a_kill(node: AmqpNode) -> None:
         channel.basic_publish(name, "a.b", body)
     next_message(channel, name)
     node.kill()
-    node.begin()
-    with connect(node.address) as connection:
+    node.start()
+    with connect(node.amqp) as connection:
         channel = confirming(connection)
         channel.basic_publish(name, "a", "later", pika.BasicProperties(headers={"CC": ["b"], "BCC": ["a.c"]}))
         must("what was out says so", next_message(channel, name, True)[0].redelivered)
         must("the ready one is there", next_message(channel, name, True)[2] == b"ready")
         delivery, properties, _ = next_message(channel, name, True)
         must("the binding holds, and BCC is hidden", not delivery.redelivered and properties.headers == {"CC": ["b"]})
-        until("the dead process's exclusive queue is gone", lambda: own not in node.topics())
+        until("the dead process's exclusive queue is gone", lambda: own not in topics_of(node))
         must("the books balance", node.waybill.audit()[0] == 0)
 
 
-def the_settings_change_nack_and_expiry(node: AmqpNode) -> None:
-    with connect(node.address) as connection:
+def the_settings_change_nack_and_expiry(node: Node) -> None:
+    with connect(node.amqp) as connection:
         must("the product is the given one", connection._impl.server_properties["product"] == "RabbitMQ")
         channel = confirming(connection)
         channel.queue_declare("jobs", arguments={"x-delivery-limit": 0})
@@ -249,22 +250,22 @@ def the_settings_change_nack_and_expiry(node: AmqpNode) -> None:
             channel.basic_nack(next_message(channel, "jobs")[0].delivery_tag)
         channel.basic_reject(next_message(channel, "jobs")[0].delivery_tag)
         channel.basic_publish("", "jobs", "y", pika.BasicProperties(expiration="1"))
-        until("a reject counts, and the expired one stays", lambda: len(node.letters("jobs")) == 2)
+        until("a reject counts, and the expired one stays", lambda: len(letters_of(node, "jobs")) == 2)
 
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, AmqpNode(binaries, pathlib.Path(folder)) as node:
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, amqp_node(binaries, pathlib.Path(folder)) as node:
         for scene in (topics_are_open_to_both_sides, attempts_end_in_a_dead_letter, a_client_that_vanishes_counts_an_attempt,
                       dead_letters_go_round_a_retry_queue, what_expires_is_counted, queues_go_only_as_their_owner_said,
                       a_transaction_takes_effect_at_its_commit, prefetch_follows_at_once, gathered_acks_reach_their_queues):
-            with connect(node.address) as connection:
+            with connect(node.amqp) as connection:
                 scene(node, connection)
             say(scene.__name__.replace("_", " "))
         everything_outlives_a_kill(node)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
-            AmqpNode(binaries, pathlib.Path(folder), "--amqp.nack-counts=false", "--amqp.keep-expired=true",
-                     "--amqp.product=RabbitMQ") as node:
+            amqp_node(binaries, pathlib.Path(folder), "--amqp.nack-counts=false", "--amqp.keep-expired=true",
+                      "--amqp.product=RabbitMQ") as node:
         the_settings_change_nack_and_expiry(node)
     say("a kill loses nothing, and the settings hold")
 

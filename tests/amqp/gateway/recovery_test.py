@@ -9,15 +9,16 @@ import shutil
 import sys
 import tempfile
 import time
-from typing import Any, Callable, Iterable
+from typing import Any, Callable
 
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
 from clients import bodies_of, confirming, connect, exists, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.local_cluster import ZOOKEEPER, LocalCluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
+from support.zookeeper import ZOOKEEPER  # noqa: E402
 
 SHARDED = 270  # bindings: more than lie below one parent
 
@@ -30,24 +31,6 @@ def succeeds(address: str, work: Callable[[Any], Any]) -> bool:
     except (pika.exceptions.NackError, pika.exceptions.AMQPConnectionError):
         return False
     return True
-
-
-def act_on_nodes(cluster: LocalCluster, what: str, nodes: Iterable[str]) -> None:
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        list(pool.map(lambda node: cluster.act(what, node), nodes))
-
-
-def crash(cluster: LocalCluster, *processes: str) -> None:
-    """They stay down: after `kill` alone the cluster would start them again. ZooKeeper goes first, or the last node
-    alive could win an election, which a backup taken before does not have."""
-    if ZOOKEEPER in processes and len(processes) > 1:
-        crash(cluster, ZOOKEEPER)
-        crash(cluster, *(name for name in processes if name != ZOOKEEPER))
-        return
-    act_on_nodes(cluster, "kill", processes)
-    for name in processes:
-        cluster.try_call("cluster", "stop", name, "--dir", cluster.directory)  # fails if it reports the kill
-    must("they are down", not any(cluster.processes()[name] for name in processes), cluster.processes())
 
 
 def check_routes(address: str, body: str) -> None:
@@ -64,7 +47,7 @@ def check_routes(address: str, body: str) -> None:
             other.exchange_declare("deleted", passive=True)
 
 
-def running_nodes_restore_what_a_backup_lacks(cluster: LocalCluster, addresses: dict[str, str], data: pathlib.Path) -> None:
+def running_nodes_restore_what_a_backup_lacks(cluster: Cluster, addresses: dict[str, str], data: pathlib.Path) -> None:
     backup = data.with_name("backup")
     with connect(addresses["1"]) as connection:
         channel = connection.channel()
@@ -82,31 +65,31 @@ def running_nodes_restore_what_a_backup_lacks(cluster: LocalCluster, addresses: 
         channel.queue_unbind("unbound", "events", "k")
         channel.queue_delete("deleted")
         channel.exchange_delete("deleted")
-    crash(cluster, ZOOKEEPER)
+    cluster.kill(ZOOKEEPER)
     shutil.rmtree(data)
     backup.rename(data)
-    cluster.act("start", ZOOKEEPER)
+    cluster.start(ZOOKEEPER)
     for address in addresses.values():
         until("the node is in step", lambda: succeeds(address, lambda c: c.queue_bind("early", "events", "k")))
         check_routes(address, "after the backup")
 
 
-def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: LocalCluster, addresses: dict[str, str],
+def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: Cluster, addresses: dict[str, str],
                                                         data: pathlib.Path) -> None:
     with connect(addresses["1"]) as connection:
         confirming(connection).basic_publish("", "early", "kept")
         connection.channel().queue_bind("unbound", "events", "k")
     cluster.await_in_sync()
-    cluster.act("stop", "3")
+    cluster.stop("3")
     with connect(addresses["1"]) as connection:
         connection.channel().queue_unbind("unbound", "events", "k")
-    crash(cluster, "1", "2", ZOOKEEPER)
+    cluster.kill("1", "2", ZOOKEEPER)
     shutil.rmtree(data)
-    cluster.act("start", ZOOKEEPER)
-    cluster.act("start", "3")
+    cluster.start(ZOOKEEPER)
+    cluster.start("3")
     must("one node alone confirms nothing", not succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
     until("an alarm says so", lambda: "amqp-routes-lost" in cluster.try_call("alarms")[1])
-    act_on_nodes(cluster, "start", "12")
+    cluster.start("1", "2")
 
     def check_refusals(address: str) -> None:
         until("the exchanges are back", lambda: succeeds(address, lambda c: c.exchange_declare("events", passive=True)))
@@ -122,42 +105,40 @@ def stopped_nodes_restore_all_and_wait_for_the_adoption(cluster: LocalCluster, a
     check_routes(addresses["3"], "after the adoption")
 
 
-def a_wiped_node_takes_no_backup_at_its_word(cluster: LocalCluster, addresses: dict[str, str], data: pathlib.Path) -> None:
+def a_wiped_node_takes_no_backup_at_its_word(cluster: Cluster, addresses: dict[str, str], data: pathlib.Path) -> None:
     backup = shutil.copytree(data, data.with_name("backup"))
     with connect(addresses["1"]) as connection:
         connection.channel().queue_bind("unbound", "events", "k")
-    crash(cluster, "1", "2", "3", ZOOKEEPER)
-    for lost in data, cluster.directory / "node-3":
+    cluster.kill("1", "2", "3", ZOOKEEPER)
+    for lost in data, cluster.data("3"):
         shutil.rmtree(lost)
     backup.rename(data)
-    for each in ZOOKEEPER, "3":
-        cluster.act("start", each)
+    cluster.start(ZOOKEEPER, "3")
     until("the node declares", lambda: succeeds(addresses["3"], lambda c: c.exchange_declare("events", "direct")))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         is_confirmed = pool.submit(succeeds, addresses["3"], lambda c: c.basic_publish("events", "k", "early"))
         concurrent.futures.wait([is_confirmed], 10)
-        act_on_nodes(cluster, "start", "12")
+        cluster.start("1", "2")
         must("it confirms nothing by the backup's bindings", not is_confirmed.result())
     until("a message is confirmed", lambda: succeeds(addresses["3"], lambda c: c.basic_publish("events", "k", "later")))
     with connect(addresses["3"]) as connection:
         must("the later binding holds", "later" in bodies_of(connection.channel(), "unbound"))
 
 
-def a_wiped_node_takes_no_empty_zookeeper_at_its_word(cluster: LocalCluster, addresses: dict[str, str],
+def a_wiped_node_takes_no_empty_zookeeper_at_its_word(cluster: Cluster, addresses: dict[str, str],
                                                       data: pathlib.Path) -> None:
-    crash(cluster, "1", "2", "3", ZOOKEEPER)
-    for lost in data, cluster.directory / "node-3":
+    cluster.kill("1", "2", "3", ZOOKEEPER)
+    for lost in data, cluster.data("3"):
         shutil.rmtree(lost)
-    for each in ZOOKEEPER, "3":
-        cluster.act("start", each)
+    cluster.start(ZOOKEEPER, "3")
     until("the node declares", lambda: succeeds(addresses["3"], lambda c: c.exchange_declare("fresh")))
     must("it confirms nothing", not succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
-    act_on_nodes(cluster, "start", "12")
+    cluster.start("1", "2")
     until("the others have told it", lambda: succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
     must("it knows their exchanges", succeeds(addresses["3"], lambda c: c.exchange_declare("events", passive=True)))
 
 
-def a_starting_node_gives_the_others_time(cluster: LocalCluster, addresses: dict[str, str], _: pathlib.Path) -> None:
+def a_starting_node_gives_the_others_time(cluster: Cluster, addresses: dict[str, str], _: pathlib.Path) -> None:
     """Clients reconnect at once, and many give up at a nack."""
     def try_connect() -> Any:
         try:
@@ -165,10 +146,10 @@ def a_starting_node_gives_the_others_time(cluster: LocalCluster, addresses: dict
         except pika.exceptions.AMQPConnectionError:
             return None
 
-    crash(cluster, "1", "2", "3")
+    cluster.kill("1", "2", "3")
     started_at = time.monotonic()
     with concurrent.futures.ThreadPoolExecutor() as pool:
-        pool.submit(cluster.act, "start", "3")
+        pool.submit(cluster.start, "3")
         until("the node listens", try_connect).close()
         must("alone it confirms nothing", not succeeds(addresses["3"], lambda c: c.basic_publish("amq.direct", "k", "x")))
         must("it has waited for the others first", time.monotonic() - started_at >= 2)
@@ -176,12 +157,12 @@ def a_starting_node_gives_the_others_time(cluster: LocalCluster, addresses: dict
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, LocalCluster(binaries, pathlib.Path(folder)) as cluster:
-        addresses = cluster.amqp_addresses()
+    with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, Cluster(binaries, pathlib.Path(folder)) as cluster:
+        addresses = cluster.addresses("amqp")
         for scene in (running_nodes_restore_what_a_backup_lacks, stopped_nodes_restore_all_and_wait_for_the_adoption,
                       a_wiped_node_takes_no_backup_at_its_word, a_wiped_node_takes_no_empty_zookeeper_at_its_word,
                       a_starting_node_gives_the_others_time):
-            scene(cluster, addresses, cluster.directory / ZOOKEEPER / "data" / "version-2")
+            scene(cluster, addresses, cluster.zookeeper.data / "version-2")
             say(scene.__name__.replace("_", " "))
 
 

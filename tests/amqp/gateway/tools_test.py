@@ -15,9 +15,9 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, confirming, connect, next_message  # noqa: E402
+from clients import confirming, connect, letters_of, next_message  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import ask_http, free_port, parse_bin  # noqa: E402
+from support.programs import Node, ask_http, parse_bin  # noqa: E402
 
 QUEUE = "mail:welcome"
 HEADERS = {"tenant": "acme", "n": 7, "paid": True, "none": None, "price": decimal.Decimal("1.5"), "raw": b"\xff",
@@ -29,20 +29,15 @@ ROWS = (f"Queue {QUEUE}", "Exchange amq.topic", "Routing key user.created", "Pro
         "Header tenant = acme", 'Header path = [{"via":"a"}]')
 
 
-class ToolsNode(AmqpNode):
-    def __init__(self, binaries: pathlib.Path, work: pathlib.Path):
-        self.http = f"127.0.0.1:{free_port()}"
-        super().__init__(binaries, work, f"--http.listen={self.http}")
-
-    def get(self, path: str, **query: str) -> Any:
-        status, text = ask_http(self.http, f"{path}?{urllib.parse.urlencode(query)}")
-        must(f"{path} answers", status == 200, text)
-        return json.loads(text)
+def get(node: Node, path: str, **query: str) -> Any:
+    status, text = ask_http(node.http, f"{path}?{urllib.parse.urlencode(query)}")
+    must(f"{path} answers", status == 200, text)
+    return json.loads(text)
 
 
-def reject_two_messages(node: ToolsNode) -> str:
+def reject_two_messages(node: Node) -> str:
     """Returns the queue's topic."""
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         channel = confirming(connection)
         channel.queue_declare(QUEUE, durable=True)
         channel.queue_bind(QUEUE, "amq.topic", "user.*")
@@ -51,11 +46,11 @@ def reject_two_messages(node: ToolsNode) -> str:
         channel.basic_publish("", QUEUE, "second", pika.BasicProperties(headers={"tenant": "other", "n": "many"}))
         for _ in range(2):
             channel.basic_reject(next_message(channel, QUEUE)[0].delivery_tag, requeue=False)
-    until("both are dead letters", lambda: len(node.letters(QUEUE)) == 2)
+    until("both are dead letters", lambda: len(letters_of(node, QUEUE)) == 2)
     return str(node.waybill.objects("topic", "describe", QUEUE)[0]["topic"])
 
 
-def messages_have_fields(node: ToolsNode, topic: str) -> None:
+def messages_have_fields(node: Node, topic: str) -> None:
     first = f"{topic}/0/0"
     for words in ("browse", first), ("dlq", "show", QUEUE, "-g", "queue", first), ("trace", first):
         text = node.waybill.call(*words)
@@ -65,35 +60,35 @@ def messages_have_fields(node: ToolsNode, topic: str) -> None:
         must(f"{words[0]} has the fields in JSON", found == FIELDS, found)
     listed = node.waybill.call("browse", QUEUE)
     must("the list has the route", "exchange amq.topic  routing key user.created  9 headers" in listed, listed)
-    for found in (node.get(f"/v1/messages/{first}")["message"],
-                  node.get(f"/v1/topics/{topic}/groups/queue/dead-letters", bodies="true")["items"][0]):
+    for found in (get(node, f"/v1/messages/{first}")["message"],
+                  get(node, f"/v1/topics/{topic}/groups/queue/dead-letters", bodies="true")["items"][0]):
         must("HTTP has the fields", found["amqp"] == FIELDS, found)
 
 
-def filters_find_the_fields(node: ToolsNode, topic: str) -> None:
+def filters_find_the_fields(node: Node, topic: str) -> None:
     conditions: dict[str, list[int]] = {"tenant = 'acme'": [0], "amqp.routing_key LIKE 'user.%'": [0],
                                         "amqp.exchange = ''": [1], "amqp.delivery_mode = 2": [0], "amqp.user_id = 'root'": []}
     for condition, offsets in conditions.items():
         wanted = [f"{topic}/0/{each}" for each in offsets]
         for found in (node.waybill.objects("browse", QUEUE, "--filter", condition),
                       node.waybill.objects("dlq", "list", QUEUE, "-g", "queue", "--filter", condition),
-                      node.get(f"/v1/topics/{topic}/groups/queue/dead-letters", filter=condition)["items"]):
+                      get(node, f"/v1/topics/{topic}/groups/queue/dead-letters", filter=condition)["items"]):
             must(condition, [each["id"] for each in found] == wanted, found)
     for header, bodies in ("tenant=acme", ["first"]), ("n=7", ["first"]), ("path", ["first"]), ("n=8", []), \
             ("amqp.correlation_id=c-1", ["first"]):
-        found = node.get(f"/v1/topics/{topic}/messages", header=header)["items"]
+        found = get(node, f"/v1/topics/{topic}/messages", header=header)["items"]
         must(header, [each["body"] for each in found] == bodies, found)
     status, told = node.waybill.try_call("dlq", "purge", QUEUE, "-g", "queue", "--yes", "--filter", "n >")
     must("a wrong filter is refused with its column", status == 2 and "column" in told, told)
     node.waybill.call("dlq", "purge", QUEUE, "-g", "queue", "--yes", "--filter", "n > 5")
-    must("what a filter cannot evaluate is not purged", [each["id"] for each in node.letters(QUEUE)] == [f"{topic}/0/1"])
+    must("what a filter cannot evaluate is not purged", [each["id"] for each in letters_of(node, QUEUE)] == [f"{topic}/0/1"])
 
 
-def an_export_restores_the_message(node: ToolsNode, _: str) -> None:
+def an_export_restores_the_message(node: Node, _: str) -> None:
     lines = node.waybill.call("export", QUEUE).splitlines()
     first = json.loads(lines[0])
     must("the export has the fields", first["amqp"] == FIELDS, first)
-    with connect(node.address) as connection:
+    with connect(node.amqp) as connection:
         channel = connection.channel()
         channel.queue_declare("restored", durable=True)
         node.waybill.call("import", "restored", lines=lines)
@@ -104,16 +99,16 @@ def an_export_restores_the_message(node: ToolsNode, _: str) -> None:
     must("fields without their header are not dropped in silence", status != 0 and "`amqp`" in told, told)
 
 
-def a_malformed_header_is_shown_as_it_is(node: ToolsNode, _: str) -> None:
+def a_malformed_header_is_shown_as_it_is(node: Node, _: str) -> None:
     node.waybill.call("topic", "create", "native")
     node.waybill.call("publish", "native", "--body", "x", "--header", "amqp=nonsense")
     must("it has no fields", "amqp" not in node.waybill.objects("browse", "native")[0])
     must("but the header", "amqp = nonsense" in node.waybill.call("browse", "native/0/0"))
 
 
-def queues_have_their_names(node: ToolsNode, topic: str) -> None:
+def queues_have_their_names(node: Node, topic: str) -> None:
     node.waybill.call("amqp", "vhost", "create", "shop")
-    with connect(node.address, vhost="shop") as connection:
+    with connect(node.amqp, vhost="shop") as connection:
         channel = confirming(connection)
         channel.queue_declare("jobs", durable=True)
         channel.basic_publish("", "jobs", "a job")
@@ -122,9 +117,9 @@ def queues_have_their_names(node: ToolsNode, topic: str) -> None:
         text = node.waybill.call(kind, "list")
         must(f"{kind} list has the names", f"queue {QUEUE}" in text and "queue jobs in shop" in text, text)
     for path in "/v1/topics", "/v1/groups":
-        found = until(f"{path} finds the name", lambda: node.get(path, match="l:wel")["items"])
+        found = until(f"{path} finds the name", lambda: get(node, path, match="l:wel")["items"])
         must("and has it", [(each["topic"], each["queue"], each["vhost"]) for each in found] == [(topic, QUEUE, "/")], found)
-    must("a pattern is about topics alone", node.get("/v1/topics", match="mail*")["items"] == [])
+    must("a pattern is about topics alone", get(node, "/v1/topics", match="mail*")["items"] == [])
     for words, wanted in (("no:queue",), 2), (("nothing", "--vhost", "shop"), 1):
         status, told = node.waybill.try_call("topic", "describe", *words)
         must("an unknown queue is refused", status == wanted and words[0] in told, (status, told))
@@ -133,7 +128,7 @@ def queues_have_their_names(node: ToolsNode, topic: str) -> None:
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder:
-        node = ToolsNode(binaries, pathlib.Path(folder))
+        node = Node.within(binaries, pathlib.Path(folder), listeners=["amqp", "http"])
         with node:
             topic = reject_two_messages(node)
             for case in (messages_have_fields, an_export_restores_the_message, filters_find_the_fields,

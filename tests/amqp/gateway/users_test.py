@@ -15,9 +15,9 @@ from typing import Any, Callable
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, bodies_of, confirming, connect, next_message, refused  # noqa: E402
+from clients import amqp_node, bodies_of, confirming, connect, next_message, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import free_port, parse_bin, run, try_run  # noqa: E402
+from support.programs import Node, free_port, parse_bin, run, try_run  # noqa: E402
 
 
 def is_turned_away(words: str, attempt: Callable[[], Any]) -> None:
@@ -29,11 +29,11 @@ def is_turned_away(words: str, attempt: Callable[[], Any]) -> None:
         must(f"the client is refused with `{words}`", False)
 
 
-def token_of(node: AmqpNode, user: str, *grants: str) -> str:
+def token_of(node: Node, user: str, *grants: str) -> str:
     return str(re.findall(r"wb_\w+", node.waybill.call("user", "add", user, "--token", *grants))[0])
 
 
-def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> None:
+def grants_bound_every_way_to_a_queue(node: Node, shop: Any, owner: Any) -> None:
     owner.exchange_declare("bank", "fanout")
     owner.queue_declare("bank")
     channel = confirming(shop)
@@ -64,18 +64,18 @@ def grants_bound_every_way_to_a_queue(node: AmqpNode, shop: Any, owner: Any) -> 
         with refused(shop, 403, "the node generates this queue's name") as channel:
             own(channel)
     grants = [word for name in ("amq.gen-*", "amq.rabbitmq.reply-to*") for word in ("--manage", name, "--consume", name + "/*")]
-    with connect(node.address, "asker", token_of(node, "asker", "--manage", "bank", *grants)) as asker:
+    with connect(node.amqp, "asker", token_of(node, "asker", "--manage", "bank", *grants)) as asker:
         asker.channel().queue_declare("", exclusive=True)
         asker.channel().basic_consume("amq.rabbitmq.reply-to", print, True)
         with refused(asker, 403, "--publish") as channel:
             channel.queue_bind("bank", "bank")
-    with connect(node.address, "probe", token_of(node, "probe")) as probe:  # neither needs a grant
+    with connect(node.amqp, "probe", token_of(node, "probe")) as probe:  # neither needs a grant
         probe.channel().exchange_declare("bank", "fanout")
     must("nothing has reached the other queue", bodies_of(owner, "bank") == [])
     must("the access log has the changes", "amqp exchange declare shop.events" in pathlib.Path(node.log.name).read_text())
 
 
-def a_native_producer_names_only_its_own_user(node: AmqpNode, owner: Any, token: str) -> None:
+def a_native_producer_names_only_its_own_user(node: Node, owner: Any, token: str) -> None:
     def status_of(user_id: str, **login: str) -> tuple[int, str]:
         properties = b"".join(pika.BasicProperties(user_id=user_id).encode())
         line = json.dumps({"body": user_id, "headers": [{"name": "amqp", "value_base64": base64.b64encode(properties).decode()}]})
@@ -89,7 +89,7 @@ def a_native_producer_names_only_its_own_user(node: AmqpNode, owner: Any, token:
     must("consumers see these two", users == ["shop", "mail"], users)
 
 
-def limits_and_changes_of_a_user_hold(node: AmqpNode, shop: Any, log_in: Callable[[], Any]) -> None:
+def limits_and_changes_of_a_user_hold(node: Node, shop: Any, log_in: Callable[[], Any]) -> None:
     node.waybill.call("user", "set", "shop", "--limit", "partitions=1", "--limit", "connections=1")
     with refused(shop, 406, "partitions") as channel:
         channel.queue_declare("shop.second")
@@ -110,18 +110,18 @@ def main() -> None:
         run(binaries / "waybill" / "waybill", "certs", "new", work / "certs", "waybill-1=127.0.0.1")
         secured = f"127.0.0.1:{free_port()}"
         tls = pika.SSLOptions(ssl.create_default_context(cafile=work / "certs" / "waybill-1" / "ca.crt"), "127.0.0.1")
-        with AmqpNode(binaries, work, f"--amqp.tls-listen={secured}", f"--tls.directory={work}/certs/waybill-1") as node:
-            owner = confirming(connect(node.address))
+        with amqp_node(binaries, work, f"--amqp.tls-listen={secured}", f"--tls.directory={work}/certs/waybill-1") as node:
+            owner = confirming(connect(node.amqp))
             token = token_of(node, "shop", "--manage", "shop.*", "--publish", "shop.*", "--consume", "shop.*/*")
             is_turned_away("user or secret is wrong", lambda: connect(secured, ssl_options=tls))
             is_turned_away("user or secret is wrong", lambda: connect(secured, "shop", token[:-1], ssl_options=tls))
             is_turned_away("amqps://", lambda: connect(secured, "shop", token))
-            connect(node.address, "shop", token, ssl_options=tls).close()
+            connect(node.amqp, "shop", token, ssl_options=tls).close()
             shop = connect(secured, "shop", token, ssl_options=tls)
             say("TLS at both ports, and a token as the password")
             grants_bound_every_way_to_a_queue(node, shop, owner)
             a_native_producer_names_only_its_own_user(node, owner, token)
-            limits_and_changes_of_a_user_hold(node, shop, lambda: connect(node.address, "shop", token))
+            limits_and_changes_of_a_user_hold(node, shop, lambda: connect(node.amqp, "shop", token))
             say("grants and limits hold as for native clients")
 
 

@@ -16,9 +16,9 @@ from typing import Any, Callable
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import AmqpNode, Channel, bodies_of, confirming, connect, next_message, ready_in, refused  # noqa: E402
+from clients import Channel, amqp_node, bodies_of, confirming, connect, next_message, ready_in, refused, topics_of  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.programs import Node, parse_bin  # noqa: E402
 from support.rabbitmq import a_rabbitmq  # noqa: E402
 
 STREAM = {"x-queue-type": "stream"}
@@ -167,7 +167,7 @@ def run_alike(address: str) -> None:
 # ---- On Waybill
 
 
-def a_policy_reaches_existing_queues_and_leaves_them(node: AmqpNode, shop: Any) -> None:
+def a_policy_reaches_existing_queues_and_leaves_them(node: Node, shop: Any) -> None:
     channel = confirming(shop)
     channel.queue_declare("later")
     publish(channel, "", "later", "12")
@@ -184,7 +184,7 @@ def a_policy_reaches_existing_queues_and_leaves_them(node: AmqpNode, shop: Any) 
         must("a wrong definition is refused", status == 1 and words in said, said)
 
 
-def an_exchange_feeds_a_partitioned_topic(node: AmqpNode, shop: Any) -> None:
+def an_exchange_feeds_a_partitioned_topic(node: Node, shop: Any) -> None:
     topic = "waybill.vhost.shop.orders"
     node.waybill.call("topic", "create", topic, "--partitions", "4")
     channel = confirming(shop)
@@ -210,7 +210,7 @@ def an_exchange_feeds_a_partitioned_topic(node: AmqpNode, shop: Any) -> None:
     channel.basic_publish("sales", "eu.1", "unroutable")
 
 
-def if_empty_counts_all_that_a_stream_keeps(node: AmqpNode, shop: Any) -> None:
+def if_empty_counts_all_that_a_stream_keeps(node: Node, shop: Any) -> None:
     with confirming(shop) as channel:
         channel.basic_qos(prefetch_count=2)
         channel.queue_declare("blank", durable=True, arguments=STREAM)
@@ -223,17 +223,17 @@ def if_empty_counts_all_that_a_stream_keeps(node: AmqpNode, shop: Any) -> None:
         shop.channel().queue_delete("blank", if_empty=True)
 
 
-def stream_consumers_leave_no_group(node: AmqpNode, shop: Any) -> None:
+def stream_consumers_leave_no_group(node: Node, shop: Any) -> None:
     until("the groups are gone", lambda: not node.waybill.objects("group", "list", "waybill.vhost.shop.log"))
     report = node.waybill.call("audit").partition("DROPPED AS")[2]
     must("what they passed over is not counted as dropped", "overflow" in report and "skipped" not in report, report)
 
 
-def a_backup_has_the_host(node: AmqpNode, binaries: pathlib.Path, work: pathlib.Path) -> None:
+def a_backup_has_the_host(node: Node, binaries: pathlib.Path, work: pathlib.Path) -> None:
     (work / "restored").mkdir()
     node.waybill.call("backup", "run", work / "archive")
     node.waybill.call("restore", work / "archive", "--into", work / "restored" / "data")
-    with AmqpNode(binaries, work / "restored") as restored, connect(restored.address, vhost="shop") as shop:
+    with amqp_node(binaries, work / "restored") as restored, connect(restored.amqp, vhost="shop") as shop:
         must("the definitions are the same",
              restored.waybill.call("definitions", "export") == node.waybill.call("definitions", "export"))
         must("the stream has its messages", read_stream(shop, "first", 6) == list(enumerate("abcdef")))
@@ -242,10 +242,10 @@ def a_backup_has_the_host(node: AmqpNode, binaries: pathlib.Path, work: pathlib.
         must("the policy sends dead letters", next_message(channel, "dead")[2] == b"8")
 
 
-def everything_survives_a_crash_and_an_export(node: AmqpNode, work: pathlib.Path) -> None:
+def everything_survives_a_crash_and_an_export(node: Node, work: pathlib.Path) -> None:
     node.kill()
-    node.begin()
-    with connect(node.address, vhost="shop") as shop:
+    node.start()
+    with connect(node.amqp, vhost="shop") as shop:
         must("an offset beyond the end means the end", read_stream(shop, 99, 1, then="g") == [(6, "g")])
         must("the stream has its messages", len(read_stream(shop, "first", 7)) == 7)
         channel = confirming(shop)
@@ -253,31 +253,31 @@ def everything_survives_a_crash_and_an_export(node: AmqpNode, work: pathlib.Path
         must("the policy applies", ready_in(channel, "short.a") == 2)
     exported = node.waybill.call("definitions", "export")
     (work / "export.json").write_text(exported)
-    with connect(node.address, vhost="shop") as shop:
+    with connect(node.amqp, vhost="shop") as shop:
         node.waybill.call("amqp", "vhost", "delete", "shop", "--yes")
         ends_connection("320", lambda: until("the connection ends", lambda: shop.process_data_events(0.05)))
-    must("its topics are gone, and no others", node.topics() == {"same"}, node.topics())
+    must("its topics are gone, and no others", topics_of(node) == {"same"}, topics_of(node))
     must("and its policies", not node.waybill.objects("amqp", "policy", "list"))
     node.waybill.call("apply", work / "export.json")
     must("an export brings the definitions back", json.loads(node.waybill.call("definitions", "export")) == json.loads(exported))
 
 
-def grants_stay_in_their_host(node: AmqpNode) -> None:
+def grants_stay_in_their_host(node: Node) -> None:
     def token(user: str, pattern: str) -> str:
         grants = "--manage", pattern, "--publish", pattern, "--consume", f"{pattern}/*"
         return str(re.findall(r"wb_\w+", node.waybill.call("user", "add", user, "--token", *grants))[0])
 
     everywhere, seller = token("wide", "*"), token("seller", "waybill.vhost.shop.*")
     node.waybill.call("amqp", "vhost", "create", "shop.test")
-    ends_connection("530", lambda: connect(node.address, "wide", everywhere, "shop"))
-    ends_connection("530", lambda: connect(node.address, "seller", seller, "shop.test"))
-    with connect(node.address, "wide", everywhere) as root, refused(root, 403, "may not publish") as channel:
+    ends_connection("530", lambda: connect(node.amqp, "wide", everywhere, "shop"))
+    ends_connection("530", lambda: connect(node.amqp, "seller", seller, "shop.test"))
+    with connect(node.amqp, "wide", everywhere) as root, refused(root, 403, "may not publish") as channel:
         channel.basic_publish("waybill.topics", "waybill.vhost.shop.same", "x")
-    ends_connection("530", lambda: connect(node.address, "seller", seller))
+    ends_connection("530", lambda: connect(node.amqp, "seller", seller))
     node.waybill.call("user", "set", "seller", "--publish", "other")
-    with connect(node.address, "seller", seller) as root, refused(root, 403, "may not") as channel:
+    with connect(node.amqp, "seller", seller) as root, refused(root, 403, "may not") as channel:
         channel.basic_get("same")
-    with connect(node.address, "seller", seller, "shop") as shop:
+    with connect(node.amqp, "seller", seller, "shop") as shop:
         channel = confirming(shop)
         queue = channel.queue_declare("", auto_delete=True).method.queue
         publish(channel, "", queue, "x")
@@ -296,14 +296,14 @@ def main() -> None:
             with a_rabbitmq(work, "rabbitmq_consistent_hash_exchange", definitions=json.dumps(definitions)) as address:
                 return run_alike(address)
         binaries = parse_bin(__doc__)
-        with AmqpNode(binaries, work) as node:
+        with amqp_node(binaries, work) as node:
             host = {"vhosts": [{"name": "shop"}], "policies": policies("apply_to")}
             (work / "shop.json").write_text(json.dumps({"amqp": host}))
             node.waybill.call("apply", work / "shop.json")
-            run_alike(node.address)
+            run_alike(node.amqp)
             for scene in (a_policy_reaches_existing_queues_and_leaves_them, an_exchange_feeds_a_partitioned_topic,
                           if_empty_counts_all_that_a_stream_keeps, stream_consumers_leave_no_group):
-                with connect(node.address, vhost="shop") as shop:
+                with connect(node.amqp, vhost="shop") as shop:
                     scene(node, shop)
                 say(scene.__name__.replace("_", " "))
             a_backup_has_the_host(node, binaries, work)

@@ -71,8 +71,6 @@ class Waybill:
         except subprocess.TimeoutExpired:
             self.node.kill()
             return f"the node did not stop within {STOP_SECONDS_MAX} s"
-        finally:
-            self.node.log.close()
 
 
 class RabbitMQ:

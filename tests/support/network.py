@@ -1,6 +1,5 @@
 """Where the processes of a cluster run: each in a network namespace of its own, on a bridge where clients are too;
 or all on loopback, where nobody can be cut off."""
-import concurrent.futures
 import contextlib
 import fcntl
 import os
@@ -8,25 +7,21 @@ import pathlib
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterable, Iterator
+from typing import Any
+
+from support.processes import launch
+from support.programs import free_port
 
 RELAY = pathlib.Path(__file__).resolve().parent / "relay.py"
 
-# The kernel ends a process with the *thread* that began it: so this one begins all of them, and lives as long as we do.
-BEGINNER = concurrent.futures.ThreadPoolExecutor(max_workers=1)
 
-
-def begin(command, **options):
-    """@returns the process. The kernel ends it with us, however we end."""
-    command = ["setpriv", "--pdeathsig", "KILL", *map(str, command)]
-    return BEGINNER.submit(subprocess.Popen, command, stdin=subprocess.DEVNULL, **options).result()
-
-
-def ip(*words):
+def ip(*words: object) -> None:
     subprocess.run(["ip", *map(str, words)], check=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
 
 
 @contextlib.contextmanager
-def one_at_a_time():
+def one_at_a_time() -> Iterator[None]:
     """Of all runs on this machine: what two of them look for at once, both would find free."""
     with open(pathlib.Path(tempfile.gettempdir()) / "waybill-chaos.lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -37,10 +32,9 @@ class Namespaces:
     """Removed with `close`, and what earlier runs have left with the next one that begins. Each run has a bridge and
     addresses of its own."""
     PREFIX = "waybill-chaos-"
-    can_cut = True
 
     @staticmethod
-    def why_not():
+    def why_not() -> str | None:
         """@returns why there can be none here; nothing: there can"""
         if os.geteuid() != 0:
             return "only root makes network namespaces"
@@ -58,16 +52,16 @@ class Namespaces:
             ip("netns", "del", trial)
         return None
 
-    def __init__(self, names):
+    def __init__(self, names: list[str]) -> None:
         with one_at_a_time():
             self.sweep()
             self.build(names)
 
-    def build(self, names):
+    def build(self, names: list[str]) -> None:
         self.own = os.getpid()
         self.bridge = f"wbc{self.own}"
-        self.cable = {}  # of each process: the end that is on the bridge
-        self.relays = {}
+        self.cable: dict[str, str] = {}  # of each process: the end that is on the bridge
+        self.relays: dict[str, Any] = {}
         taken = subprocess.run(["ip", "-4", "addr"], stdout=subprocess.PIPE, text=True, check=True).stdout
         self.net = next(net for net in (f"10.77.{n}" for n in range(256)) if f" {net}." not in taken)
         self.address = {name: f"{self.net}.{number}" for number, name in enumerate(names, 1)}
@@ -85,7 +79,7 @@ class Namespaces:
             ip("-n", space, "link", "set", "eth0", "up")
             ip("-n", space, "link", "set", "lo", "up")
 
-    def sweep(self):
+    def sweep(self) -> None:
         """Removes what was made by runs that were killed."""
         listed = subprocess.run(["ip", "netns", "list"], stdout=subprocess.PIPE, text=True, check=True).stdout
         for space in (line.split()[0] for line in listed.splitlines() if line.startswith(self.PREFIX)):
@@ -96,17 +90,20 @@ class Namespaces:
                     with contextlib.suppress(subprocess.CalledProcessError):  # gone with its other end
                         ip("link", "del", link)
 
-    def space(self, name):
+    def space(self, name: str) -> str:
         return f"{self.PREFIX}{self.own}-{name}"
 
-    def inside(self, name):
+    def inside(self, name: str) -> list[str]:
         """@returns the words before a command that is to run there; it keeps its process id"""
         return ["ip", "netns", "exec", self.space(name)]
 
-    def port(self, _name, usual):
+    def host(self, name: str) -> str:
+        return self.address[name]
+
+    def port(self, _name: str, usual: int) -> int:
         return usual
 
-    def cut(self, name, others, ways):
+    def cut(self, name: str, others: Iterable[str], ways: Iterable[str]) -> None:
         """Nothing gets through any more from `others` to `name` ("in"), or back ("out"); `ways`: one or both"""
         for other in others:
             for way in ways:
@@ -114,41 +111,41 @@ class Namespaces:
                 subprocess.run([*self.inside(name), "iptables", "-A", chain, side, self.address[other], "-j", "DROP"],
                                check=True)
 
-    def heal(self, name):
+    def heal(self, name: str) -> None:
         subprocess.run([*self.inside(name), "iptables", "-F"], check=True)
 
-    def delay(self, name, milliseconds):
+    def delay(self, name: str, milliseconds: int) -> None:
         """Everything takes so long on its way to `name`, and so long back, until `end_delay`"""
         cable = self.cable[name]
         ip("link", "add", f"{cable}a", "type", "veth", "peer", "name", f"{cable}b")
         ip("link", "set", f"{cable}a", "arp", "off", "up")
-        self.relays[name] = begin([sys.executable, RELAY, cable, f"{cable}a", milliseconds], stdout=subprocess.PIPE)
+        self.relays[name] = launch([sys.executable, RELAY, cable, f"{cable}a", milliseconds], stdout=subprocess.PIPE)
         self.relays[name].stdout.readline()  # it is ready
         ip("link", "set", cable, "nomaster", "arp", "off")
         ip("link", "set", f"{cable}b", "master", self.bridge, "up")
 
-    def end_delay(self, name):
+    def end_delay(self, name: str) -> None:
         cable = self.cable[name]
         self.relays[name].kill()
         self.relays.pop(name).wait()
         ip("link", "del", f"{cable}a")
         ip("link", "set", cable, "arp", "on", "master", self.bridge)
 
-    def ends_of_line(self, name):
+    def ends_of_line(self, name: str) -> list[tuple[list[str], str]]:
         """@returns for each end of the cable to `name` the words before a command there, and what it is called"""
         return [(self.inside(name), "eth0"), ([], self.cable[name])]
 
-    def throttle(self, name, megabits):
+    def throttle(self, name: str, megabits: int) -> None:
         """No more than so many Mbit/s get through to `name`, and back, until `end_throttle`"""
         for inside, end in self.ends_of_line(name):
             subprocess.run([*inside, "tc", "qdisc", "add", "dev", end, "root", "tbf", "rate", f"{megabits}mbit",
                             "burst", "64kb", "latency", "200ms"], check=True)
 
-    def end_throttle(self, name):
+    def end_throttle(self, name: str) -> None:
         for inside, end in self.ends_of_line(name):
             subprocess.run([*inside, "tc", "qdisc", "del", "dev", end, "root"], check=True)
 
-    def close(self):
+    def close(self) -> None:
         for name in list(self.relays):
             self.end_delay(name)
         for link in [*self.cable.values(), self.bridge]:
@@ -160,19 +157,30 @@ class Namespaces:
 
 
 class Loopback:
-    """Each run has an address of its own there, so that its ports are nobody else's."""
-    can_cut = False
+    """A process keeps its ports for as long as the test lives."""
 
-    def __init__(self, names):
-        own = os.getpid()
-        self.address = dict.fromkeys(names, f"127.{64 + (own >> 16)}.{own >> 8 & 255}.{own & 255}")
-        self.names = list(names)
+    def __init__(self) -> None:
+        self.ports: dict[tuple[str, int], int] = {}
 
-    def inside(self, _name):
+    def inside(self, _name: str) -> list[str]:
         return []
 
-    def port(self, name, usual):
-        return usual + 10 * self.names.index(name)
+    def host(self, _name: str) -> str:
+        return "127.0.0.1"
 
-    def close(self):
+    def port(self, name: str, usual: int) -> int:
+        if (name, usual) not in self.ports:
+            self.ports[name, usual] = free_port()
+        return self.ports[name, usual]
+
+    def cut(self, name: str, _others: Iterable[str], _ways: Iterable[str]) -> None:
+        sys.exit(f"{name} cannot be cut off on loopback")
+
+    def heal(self, _name: str) -> None:
         pass
+
+    def close(self) -> None:
+        pass
+
+
+Network = Namespaces | Loopback

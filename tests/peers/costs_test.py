@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""`local_cluster`: the processor time of what a bench measured, found among that of all it did."""
+"""The processor time of what a bench measured, found among that of all it did."""
 import sys
 import unittest
 
 sys.dont_write_bytecode = True
-from support.local_cluster import busiest  # noqa: E402
+from support.costs import busiest  # noqa: E402
 
 
 class Busiest(unittest.TestCase):

@@ -16,7 +16,7 @@ FRAME_MAX = 1 << 17
 BUFFER = 16 << 20
 
 
-def open_end(interface):
+def open_end(interface: str) -> socket.socket:
     end = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(EVERY_PROTOCOL))
     end.setsockopt(SOL_PACKET, PACKET_VNET_HDR, 1)
     end.setsockopt(socket.SOL_SOCKET, 33, BUFFER)  # SO_RCVBUFFORCE: beyond what is usual
@@ -25,12 +25,13 @@ def open_end(interface):
     return end
 
 
-def main():
+def main() -> None:
     one, other = map(open_end, sys.argv[1:3])
     delay = int(sys.argv[3]) / 1000
     way = {one: other, other: one}
     print("ready", flush=True)
-    late = collections.deque()  # (when, through which end, frame): in order, for all are equally late
+    # When, through which end, and the frame: in order, for all are equally late.
+    late: collections.deque[tuple[float, socket.socket, bytes]] = collections.deque()
     while True:
         ready, _, _ = select.select(way, [], [], max(0, late[0][0] - time.monotonic()) if late else None)
         for end in ready:
