@@ -1,0 +1,151 @@
+"""The end of a run: every group is drained, and whatever is still owed then is lost."""
+import time
+
+from clients import Reading, Refused
+from oracle import ACKED, CONFIRMED, DELETED, QUEUE, Finding, Group, Topic
+from steps.backing_up import restore
+from steps.consuming import protocol_for, read
+from steps.declaring import set_group
+from steps.publishing import decide
+from world import MISSING, World
+
+TIMERS = 2.5  # seconds after which every short delay, time to live and retention has had its effect
+SILENCE_MAX = 12  # seconds without a delivery, while messages are owed; a dead letter is retried every 5 s
+RESCUE = "rescued"
+
+
+def settle_down(world: World) -> None:
+    ended = time.monotonic()
+    if world.is_wrecked:
+        restore(world)
+    if world.is_faulty:
+        world.heal()
+        ended = time.monotonic()
+    for topic in list(world.oracle.topics.values()):
+        decide(world, topic)
+        if "half_messages" in world.met.get(topic.name, ()):  # those whose receipt no client has
+            receipts = world.native().run("transaction", "list", topic.name).stdout
+            if unknown := [line.split('"receipt":"')[1].split('"')[0] for line in receipts.splitlines()]:
+                world.command("transaction", "rollback", *unknown, refusals=(*MISSING, "failed"))
+    if world.has_timers:
+        time.sleep(max(0, ended + TIMERS - time.monotonic()))
+    world.poll_holders()
+    world.apply_settings()
+    while world.holders:
+        world.release(world.holders[0][0], "ack")
+    for topic in world.oracle.topics.values():
+        world.stop_instance(topic)
+
+
+def drain_group(world: World, topic: Topic, name: str) -> set[int]:
+    reading = Reading(topic.name, name, 1000, "ack")
+    read(world, topic, protocol_for(topic, name, "amqp" if name == QUEUE else "http"), 0, reading)
+    if topic.kind == "stream" and name == QUEUE:
+        topic.groups[name].excuse(ACKED, reading.numbers())
+    world.note_deliveries(reading)
+    world.note_outcome(reading)
+    return reading.numbers()
+
+
+def drain(world: World) -> set[int]:
+    """@returns the messages that came"""
+    received: set[int] = set()
+    silent_since = time.monotonic()
+    while True:
+        seen = set()
+        for topic in list(world.oracle.topics.values()):
+            for name in topic.groups:
+                seen |= {(topic.name, name, number) for number in drain_group(world, topic, name)
+                         if topic.kind != "stream" or name != QUEUE or number not in received}
+        world.check_owner()
+        received |= {number for *_, number in seen}
+        if seen:
+            silent_since = time.monotonic()
+            continue
+        for topic in world.oracle.topics.values():
+            for name, group in topic.groups.items():
+                dead = world.dead_letters(topic, name)
+                group.excuse("dead", dead)
+                world.seen |= dead
+        world.apply_settings()
+        lost: dict[str, list[int]] = {}
+        for where, debt in world.oracle.debts():
+            if debt.is_open():
+                lost.setdefault(where, []).append(debt.message.number)
+        if not lost or world.rabbitmq and time.monotonic() > silent_since + 0.5:
+            return received
+        world.check_processes()
+        if time.monotonic() > silent_since + SILENCE_MAX:
+            raise Finding("lost", "; ".join(f"{where} never got the messages {numbers}" for where, numbers in lost.items()))
+        time.sleep(0.2)
+
+
+def add_latecomers(world: World, name: str, wanted: bool) -> None:
+    for topic in list(world.oracle.topics.values()):
+        if topic.for_new_groups() and (topic.keeps or not wanted):
+            set_group(world, topic, name)
+
+
+def check_audit(world: World) -> None:
+    """It passes, and has counted at least what clients were told."""
+    books: list[dict] = []
+    world.insist(lambda: books.extend(world.native().call("audit", "--deep", timeout=10)), ())
+    for topic in world.oracle.topics.values():
+        partitions = [each for each in books if each.get("topic") == topic.name]
+        if topic.is_exclusive or any(DELETED in debt.excuses for group in topic.everybody() for debt in group.debts.values()):
+            continue
+        counts = {"confirmed": (sum(each["confirmed"] for each in partitions),
+                                sum(each.state == CONFIRMED for each in topic.messages))}
+        for name, group in topic.groups.items() if not world.was_restored and not group_was_reset(topic) else ():
+            counts[f"settled by {name}"] = (
+                sum(each["acked"] + each["skipped"] + each["dropped_unread"] + each["dead"] + each["purged"]
+                    for partition in partitions for each in partition["groups"] if each["group"] == name), len(group.acked))
+        for what, (counted, known) in counts.items():
+            if counted < known:
+                raise Finding("miscounted", f"the audit has {counted} messages of {topic.name} as {what}; clients know {known}")
+
+
+def group_was_reset(topic: Topic) -> bool:
+    return any(each.is_jumbled for each in topic.groups.values())
+
+
+def check_trash(world: World) -> None:
+    """Guarantee 5: what was discarded, but not deleted with its group or topic, can be restored."""
+    discarded = {debt.message.number: (where, debt.excuses) for where, debt in world.oracle.debts()
+                 if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, DELETED, "dead"}}
+    sources = list(world.oracle.topics.values())
+    for number in {each.number for topic in sources if topic.kind == "stream" for each in topic.messages} & world.seen:
+        discarded.pop(number, None)  # a stream's debts stay open when they are read
+    if not discarded or any(each.is_exclusive for each in sources):
+        return
+    world.command("topic", "create", RESCUE, refusals=())
+    rescue = world.oracle.topics[RESCUE] = Topic(RESCUE, groups={"rescuers": Group()})
+    for topic in sources:
+        try:
+            items = [each["item"] for each in world.native().call("trash", "list", topic.name)]
+        except Refused:
+            items = []
+        for item in items:
+            if not item.startswith("topic-"):
+                world.command("trash", "restore", topic.name, "--item", item, "--to", RESCUE, refusals=["not_found"])
+    while found := drain_group(world, rescue, "rescuers"):
+        discarded = {number: each for number, each in discarded.items() if number not in found}
+    if discarded:
+        raise Finding("not in the trash", f"these were discarded and cannot be restored: {discarded}")
+
+
+def finish(world: World, features: set[str]) -> set[int]:
+    """@returns the messages that the broker had kept until the end"""
+    settle_down(world)
+    if not world.rabbitmq:
+        add_latecomers(world, "latecomer", False)
+    kept = drain(world)
+    if not world.rabbitmq:
+        if any(each.keeps for each in world.oracle.topics.values()):
+            add_latecomers(world, "replay", True)
+            drain(world)
+        check_audit(world)
+        if "trash" in features:
+            check_trash(world)
+        world.check_processes()
+    return kept

@@ -1,0 +1,38 @@
+"""The features that runs mix, and which of them can meet on one topic."""
+import itertools
+from collections.abc import Iterable
+
+PROTOCOLS = ["native", "amqp", "http", "kafka"]
+HABITS = ["hold", "reject", "disconnect", "defaults"]  # of clients
+PROPERTIES = ["delays", "expiry", "priorities", "limits", "filters", "broadcast", "half_messages", "large", "keep", "retention",
+              "group_settings"]
+OF_QUEUES = ["queues", "policies", "dead_letter_exchanges", "quorum", "streams", "exclusive"]
+OPERATIONS = ["seek", "purge", "delete", "trash", "redrive", "copy", "backup", "takeover"]
+OF_CLUSTERS = ["move", "drain", "remove", "cut_off", "zookeeper"]
+FAULTS = ["kill", *OF_CLUSTERS]
+ALL = PROTOCOLS + HABITS + PROPERTIES + OF_QUEUES + OPERATIONS + FAULTS
+
+# RabbitMQ has these too.
+OF_AMQP = {"amqp", "hold", "reject", "disconnect", "expiry", "priorities", "limits", "large", "purge", "delete", *OF_QUEUES}
+
+# A queue has one type, and a stream has `keep` by itself.
+# An exclusive one has no topic for other protocols and commands, and ends with its connection.
+APART = {
+    "quorum": {"streams", "exclusive"},
+    "streams": {"exclusive", "dead_letter_exchanges", "keep"},
+    "exclusive": set(ALL) - (OF_AMQP - {"disconnect"}) - set(FAULTS) - {"backup", "takeover"},
+}
+
+# A feature that brings others, of which one is enough.
+NEEDS = {"trash": ["purge", "delete"], "redrive": ["reject"], **{each: ["queues"] for each in OF_QUEUES[1:]}, "queues": ["amqp"]}
+
+Pair = tuple[str, str]
+
+
+def can_meet(features: Iterable[str]) -> bool:
+    present = set(features)
+    return not any(APART.get(each, set()) & present for each in present)
+
+
+def pairs_of(features: Iterable[str]) -> list[Pair]:
+    return [pair for pair in itertools.combinations(sorted(features), 2) if can_meet(pair)]

@@ -1,0 +1,297 @@
+"""What docs/guarantees.md promises, worked out from what the test's clients asked for and saw, and from nothing else.
+
+A *debt* is a message that a group must get. An *excuse* closes it: an acknowledgement, or a discard that the test asked
+for. Where a client cannot know what happened, the oracle gives the excuse, so a finding is never a guess.
+"""
+import dataclasses
+import math
+from collections.abc import Iterable, Iterator
+
+from queue_settings import Policy, Settings, age_in_seconds, effective
+
+QUEUE = "queue"  # the group of an AMQP queue
+OVERHEAD = 1024  # bytes that retention may count beside a body
+UNCONFIRMED, CONFIRMED, UNDECIDED, ROLLED_BACK = "unconfirmed", "confirmed", "undecided", "rolled back"
+ACKED, DELETED, EXPIRED, OVERFLOW, RETENTION, FILTER = "acked", "deleted", "expired", "overflow", "retention", "filter"
+
+
+class Finding(Exception):
+    """Two findings of one `kind` count as the same while a run is shrunk."""
+
+    def __init__(self, kind: str, text: str) -> None:
+        super().__init__(kind, text)
+        self.kind, self.text = kind, text
+
+
+@dataclasses.dataclass
+class Message:
+    number: int  # in the order of sending; the body begins with it
+    sent_at: float
+    lane: str = ""  # the messages of one lane are in one partition
+    size: int = 0
+    tag: str = ""
+    expires_at: float = math.inf  # at the earliest
+    state: str = UNCONFIRMED
+    receipt: str = ""
+    in_turn: bool = True  # nothing lets later messages pass it
+    may_repeat: bool = False  # the log may have it twice
+
+
+@dataclasses.dataclass
+class Debt:
+    """Groups share a debt if a dead-letter exchange or `copy` may have moved its message: any of them can pay it."""
+    message: Message
+    excuses: set[str] = dataclasses.field(default_factory=set)
+    may_be_gone: bool = False  # from the group that it began in, without a client's knowledge
+
+    def is_open(self) -> bool:
+        return self.message.state == CONFIRMED and not self.excuses
+
+
+@dataclasses.dataclass
+class Group:
+    debts: dict[int, Debt] = dataclasses.field(default_factory=dict)  # all that may be here, the oldest first
+    tag: str = ""  # its filter
+    ordered: bool = False
+    last_of_lane: dict[str, int] = dataclasses.field(default_factory=dict)
+    acked: set[int] = dataclasses.field(default_factory=set)  # with an answer
+    held: dict[int, bool] = dataclasses.field(default_factory=dict)  # and whether the lease certainly lasts
+    # Only for a queue:
+    left: set[int] = dataclasses.field(default_factory=set)  # what no longer counts against its limit
+    expires_at: dict[int, float] = dataclasses.field(default_factory=dict)
+    dying: set[int] = dataclasses.field(default_factory=set)  # what may be on its way to a dead-letter exchange
+    protected: set[int] = dataclasses.field(default_factory=set)  # what was here while it had such an exchange
+    is_fragile: bool = False  # it has so few attempts that any message may die
+    is_jumbled: bool = False  # nobody knows which messages are the oldest
+
+    def excuse(self, why: str, numbers: Iterable[int] | None = None) -> None:
+        for number in self.debts if numbers is None else self.debts.keys() & numbers:
+            self.debts[number].excuses.add(why)
+
+
+@dataclasses.dataclass
+class Topic:
+    name: str
+    partitions: int = 1
+    kind: str = ""  # of a queue: classic, quorum or stream
+    arguments: Settings = dataclasses.field(default_factory=dict)
+    is_exclusive: bool = False
+    keeps: bool = False
+    retain_age: float = math.inf
+    messages: list[Message] = dataclasses.field(default_factory=list)
+    groups: dict[str, Group] = dataclasses.field(default_factory=dict)
+    unread: Group = dataclasses.field(default_factory=Group)  # what no group has received
+    kept: Group = dataclasses.field(default_factory=Group)
+    ever_dead: set[int] = dataclasses.field(default_factory=set)
+    has_outsiders: bool = False  # groups that are owed nothing, since they started at the end
+    broadcast: str = ""  # the group of the running instance
+    may_be_missing: bool = False  # a policy lets the queue expire
+
+    def everybody(self) -> list[Group]:
+        return [*self.groups.values(), self.unread, self.kept]
+
+    def add(self, message: Message) -> None:
+        self.messages.append(message)
+        waiting = [self.unread] * (not self.kind and not self.broadcast) + [self.kept] * self.keeps
+        for group in [*self.groups.values(), *waiting]:
+            group.debts[message.number] = Debt(message, may_be_gone=group is self.groups.get(self.broadcast))
+
+    def for_new_groups(self) -> list[Message]:
+        """consuming.md, "Where a new group starts". `ever_dead` must be up to date."""
+        numbers = {number for group in self.everybody() for number, debt in group.debts.items()
+                   if not debt.may_be_gone and all(each.startswith("seek") for each in debt.excuses)}
+        return [each for each in self.messages if each.number in numbers - self.ever_dead and each.expires_at == math.inf]
+
+    def create_group(self, name: str) -> None:
+        self.groups[name] = Group({each.number: Debt(each) for each in self.for_new_groups()})
+
+    def delete_group(self, name: str) -> None:
+        """The last group leaves what it had not settled."""
+        group = self.groups.pop(name)
+        is_last = not self.groups and not self.has_outsiders
+        self.unread.debts = {number: Debt(debt.message) for number, debt in group.debts.items()
+                             if is_last and not debt.excuses and not debt.may_be_gone}
+        group.excuse(DELETED)
+
+    def keep(self, wanted: bool) -> None:
+        self.kept.debts = {each.number: Debt(each) for each in self.for_new_groups()} if wanted else {}
+        self.keeps = wanted
+
+    def purge(self, name: str) -> None:
+        group = self.groups[name]
+        group.excuse(f"purge {self.name}/{name}", group.debts.keys() - {each for each, lasts in group.held.items() if lasts})
+        self.unread.debts, self.kept.debts = {}, {}
+
+    def undo_purge(self, name: str) -> None:
+        for debt in self.groups[name].debts.values():
+            if debt.message.state != UNDECIDED:
+                debt.excuses.discard(f"purge {self.name}/{name}")
+
+    def seek_to_end(self, name: str) -> None:
+        self.groups[name].excuse(f"seek {self.name}/{name}")
+        self.groups[name].held.clear()
+
+    def seek_to_start(self, name: str) -> None:
+        group = self.groups[name]
+        stored = {each.number for each in self.for_new_groups()} if name != QUEUE else set()
+        for number, debt in group.debts.items():
+            debt.excuses.discard(f"seek {self.name}/{name}")
+            if not debt.may_be_gone and name != QUEUE:
+                debt.excuses -= {FILTER, ACKED} if number in stored else {FILTER}
+        self.replay()
+
+    def replay(self) -> None:
+        """Messages may come again from now on, and out of turn."""
+        for message in self.messages:
+            message.in_turn, message.may_repeat = False, True
+        for group in self.groups.values():
+            group.is_jumbled = True
+
+    def deliver(self, name: str, deliveries: list[tuple[int, bool]]) -> None:
+        """One consumer got these numbers, each with whether it was the first attempt."""
+        self.unread.excuse(ACKED, {number for number, _ in deliveries})
+        group = self.groups.get(name, Group())
+        own = {each.number: each for each in self.messages}
+        last_of_lane = group.last_of_lane if group.ordered else {}
+        seen = set()
+        for number, is_first in deliveries:
+            if (message := own.get(number)) is None:  # forwarded, copied, or from before a restore
+                continue
+            what = f"{self.name}/{name} got message {number}"
+            if message.state in (UNDECIDED, ROLLED_BACK):
+                raise Finding("uncommitted", f"{what}, which is {message.state}")
+            if number in group.acked and not message.may_repeat:
+                raise Finding("repeated", f"{what} again, after its acknowledgement was answered")
+            if message.in_turn and message.state == CONFIRMED and number not in seen and (is_first or group.ordered):
+                if number < last_of_lane.get(message.lane, 0):
+                    raise Finding("disordered", f"{what} after message {last_of_lane[message.lane]}")
+                last_of_lane[message.lane] = number
+            seen.add(number)
+
+    def hold(self, name: str, numbers: Iterable[int], lasts: bool) -> None:
+        group = self.groups[name]
+        for number in numbers:
+            group.held[number] = lasts
+            if number in group.debts and not group.ordered:
+                group.debts[number].message.in_turn = False
+
+    def settle(self, name: str, numbers: set[int], outcome: str, answered: bool) -> None:
+        """`outcome`: ack, reject, requeue or disconnect"""
+        group = self.groups[name]
+        leases = [group.held.pop(number, True) for number in numbers]
+        if self.kind == "stream" and name == QUEUE:  # reading takes nothing away
+            return
+        if outcome == "ack":
+            group.excuse(ACKED, numbers)
+            group.left |= numbers if answered else set()
+            group.acked |= numbers if answered and all(leases) else set()
+        elif outcome == "reject":
+            group.dying |= numbers
+            if self.is_exclusive:
+                group.excuse(DELETED, numbers)
+        elif not all(leases) or leases and len(group.debts.keys() - group.left) > len(leases):
+            group.is_jumbled |= "max-priority" in self.arguments  # a requeued message is the oldest
+
+
+class Oracle:
+    def __init__(self) -> None:
+        self.topics: dict[str, Topic] = {}
+        self.policies: dict[str, Policy] = {}
+        self.orphans: list[tuple[str, Group]] = []  # of topics that were deleted or have vanished
+
+    def settings(self, topic: Topic) -> Settings:
+        return effective(topic.name, topic.kind, topic.arguments, self.policies) if topic.kind else {}
+
+    def forget(self, name: str) -> None:
+        """The topic is gone. Whatever has no excuse remains owed."""
+        self.orphans += [(f"{name}/{each}", group) for each, group in self.topics[name].groups.items()]
+        self.orphans.append((f"{name}, for new groups", self.topics.pop(name).unread))
+
+    def delete(self, name: str) -> None:
+        for group in self.topics[name].everybody():
+            group.excuse(DELETED)
+        self.forget(name)
+
+    def disturb(self) -> None:
+        """A leader may have changed, which ends leases."""
+        for topic in self.topics.values():
+            for group in topic.groups.values():
+                group.held = dict.fromkeys(group.held, False)
+                group.last_of_lane.clear()
+
+    def copy(self, source: Topic, name: str, target: Group) -> None:
+        source.unread.debts.clear()
+        for number, debt in source.groups[name].debts.items():
+            debt.may_be_gone = True
+            target.debts[number] = debt
+
+    def apply_settings(self, now: float) -> None:
+        """Gives the excuses that the present settings allow. Call it before and after every change."""
+        for _ in range(2):  # dead letters may go to a queue that came earlier
+            for topic in self.topics.values():
+                settings = self.settings(topic)
+                self.apply_retention(topic, settings, now)
+                if topic.kind in ("classic", "quorum"):
+                    self.apply_arguments(topic, settings, now)
+                for group in topic.groups.values():
+                    group.excuse(FILTER, {number for number, debt in group.debts.items()
+                                          if group.tag not in ("", debt.message.tag)})
+
+    def apply_retention(self, topic: Topic, settings: Settings, now: float) -> None:
+        age = min(topic.retain_age, age_in_seconds(settings["max-age"]) if "max-age" in settings else math.inf)
+        room = settings.get("max-length-bytes", math.inf) if topic.kind == "stream" else math.inf
+        for group in topic.everybody():
+            later = sum(each.size + OVERHEAD for each in topic.messages)
+            for debt in group.debts.values():
+                if debt.message.sent_at + age <= now:
+                    debt.excuses.add(RETENTION)
+            for message in topic.messages:
+                if later >= room:
+                    group.excuse(RETENTION, {message.number})
+                later -= message.size + OVERHEAD
+            if "expires" in settings:
+                topic.may_be_missing, topic.keeps = True, False
+                group.excuse(DELETED)
+
+    def apply_arguments(self, topic: Topic, settings: Settings, now: float) -> None:
+        queue = topic.groups[QUEUE]
+        target = settings.get("dead-letter-routing-key")
+        ttl = settings.get("message-ttl", math.inf) / 1000
+        for number, debt in queue.debts.items():
+            debt.message.expires_at = min(debt.message.expires_at, debt.message.sent_at + ttl)
+            queue.expires_at.setdefault(number, math.inf)
+            queue.expires_at[number] = min(queue.expires_at[number], debt.message.sent_at + ttl,
+                                           math.inf if number in queue.protected else debt.message.expires_at)
+        if target and not topic.is_exclusive:
+            queue.protected |= queue.debts.keys()
+        expired = {number for number, at in queue.expires_at.items() if at <= now}
+        for why, numbers in (EXPIRED, expired), (OVERFLOW, set(overflowing(queue, settings))):
+            queue.dying |= numbers
+            queue.excuse(why, numbers - queue.protected)
+        queue.is_fragile |= "delivery-limit" in settings
+        for number in queue.debts.keys() if queue.is_fragile else queue.debts.keys() & queue.dying:
+            debt = queue.debts[number]
+            debt.may_be_gone = True
+            if target in self.topics:
+                debt.message.in_turn, debt.message.may_repeat = False, True
+                self.topics[target].groups[QUEUE].debts.setdefault(number, debt)
+                self.topics[target].groups[QUEUE].is_jumbled = True
+
+    def debts(self) -> Iterator[tuple[str, Debt]]:
+        """Each with its group, as TOPIC/GROUP."""
+        named = [(f"{topic.name}/{name}", group) for topic in self.topics.values() for name, group in topic.groups.items()]
+        return ((name, debt) for name, group in named + self.orphans for debt in group.debts.values())
+
+
+def overflowing(queue: Group, settings: Settings) -> Iterator[int]:
+    """The messages that `drop-head` may have dropped: those behind which the waiting ones fill the limit."""
+    count, size = settings.get("max-length", math.inf), settings.get("max-length-bytes", math.inf)
+    if settings.get("overflow") == "reject-publish" or count == size == math.inf:
+        return
+    messages = [debt.message for number, debt in reversed(queue.debts.items()) if number not in queue.left]
+    for message in sorted(messages, key=lambda each: each.state != UNCONFIRMED):  # those may be stored late
+        if message.number not in queue.held:
+            count, size = count - 1, size - message.size
+        is_beyond = min(count, size) < 0 or min(count, size) == 0 and message.number in queue.held
+        if (is_beyond or queue.is_jumbled) and not queue.held.get(message.number):
+            yield message.number

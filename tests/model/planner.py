@@ -1,0 +1,148 @@
+"""Draws a run from a seed, with a state machine of Hypothesis. It needs no broker, so a seed always gives the same plan."""
+import contextlib
+import dataclasses
+import inspect
+from typing import Any
+
+import hypothesis
+from hypothesis import stateful, strategies
+
+import features
+from steps import KINDS, Kind, Step
+from steps.declaring import QUEUES
+
+STEPS = 28
+PAIRS = features.pairs_of(features.ALL)
+STRIDE = 7919  # a prime, so that consecutive seeds go through all pairs, and not in their order
+
+
+@dataclasses.dataclass
+class Plan:
+    nodes: int
+    features: set[str]
+    steps: list[Step]
+
+
+def pair_of(seed: int) -> features.Pair:
+    return PAIRS[seed * STRIDE % len(PAIRS)]
+
+
+@strategies.composite
+def feature_sets(draw: Any, required: set[str], excluded: set[str]) -> set[str]:
+    chosen: set[str] = set()
+    allowed = set(features.ALL) - excluded
+    if required <= features.OF_AMQP and draw(strategies.booleans()):
+        required, allowed = required | {"queues"}, allowed & features.OF_AMQP
+
+    def add(feature: str) -> None:
+        chosen.add(feature)
+        needs = [each for each in features.NEEDS.get(feature, []) if each in allowed]
+        if needs and not chosen & set(needs):
+            add(draw(strategies.sampled_from(needs)))
+
+    def add_some(family: list[str], *counts: int) -> None:
+        """Until that many of the family are chosen."""
+        for _ in range(draw(strategies.sampled_from(counts)) - len(chosen & set(family))):
+            if fitting := [each for each in family if each in allowed - chosen and features.can_meet(chosen | {each})]:
+                add(draw(strategies.sampled_from(fitting)))
+
+    for feature in sorted(required):
+        add(feature)
+    add_some(["queues"], 0, 0, 1)
+    if "queues" in chosen:
+        add_some(["policies"], 0, 1)
+        add_some(["dead_letter_exchanges", "quorum", "streams", "exclusive"], 0, 1, 1, 2)
+        add_some(["limits", "expiry", "priorities", "large"], 1, 2, 2)
+    add_some(features.PROTOCOLS, 1, 2, 2)
+    add_some(features.HABITS, 1, 1, 2)
+    add_some(features.PROPERTIES, 1, 2)
+    add_some(features.OPERATIONS, 0, 1, 2)
+    add_some(features.FAULTS, 0, 0, 0, 0, 1)
+    return chosen if "queues" in chosen else chosen | {"topics"}
+
+
+class Planner(stateful.RuleBasedStateMachine):
+    """Its state is what the plan has created and done so far. `add_rules` gives it a rule for each kind of step."""
+
+    def __init__(self, required: set[str], excluded: set[str]) -> None:
+        super().__init__()
+        self.required, self.excluded = required, excluded
+        self.plan = Plan(1, set(), [])
+        self.created: list[str] = []
+        self.uncreated: list[str] = []
+
+    @stateful.initialize(data=strategies.data())
+    def choose_features(self, data: Any) -> None:
+        chosen = self.plan.features = data.draw(feature_sets(self.required, self.excluded))
+        sizes = [3] if chosen & set(features.OF_CLUSTERS) else [1, 3] if chosen & {"kill", "takeover"} else [1] * 19 + [3]
+        self.plan.nodes = data.draw(strategies.sampled_from(sizes))
+        self.uncreated = ["orders"] if "topics" in chosen else QUEUES[:1 + bool(chosen & {"policies", "dead_letter_exchanges"})]
+
+    def can_take(self, kind: Kind) -> bool:
+        if "name" in inspect.signature(kind.action).parameters:
+            is_possible = bool(self.uncreated)
+        else:
+            is_possible = bool(self.created) or kind.features == ["policies"]
+        taken = [each.name for each in self.plan.steps]
+        return (is_possible and self.plan.features.issuperset(kind.features) and set(kind.after) <= set(taken)
+                and taken.count(kind.action.__name__) < kind.most)
+
+    def take(self, name: str, data: Any) -> None:
+        parameters = inspect.signature(KINDS[name].action).parameters
+        arguments = {}
+        if "name" in parameters:
+            arguments["name"] = self.uncreated.pop(0)
+            self.created.append(arguments["name"])
+        if "topic" in parameters:
+            arguments["topic"] = data.draw(strategies.sampled_from(self.created[:1] + self.created))
+        for parameter, choice in KINDS[name].choices.items():
+            if (value := data.draw(choice.strategy(self.plan.features))) != parameters[parameter].default:
+                arguments[parameter] = value
+        self.plan.steps.append(Step(name, arguments))
+
+    def teardown(self) -> None:
+        """Hypothesis begins with short runs, and turns rules off at random."""
+        names = [each.name for each in self.plan.steps]
+        used = {feature for name in names for feature in KINDS[name].features}
+        with_steps = self.plan.features & {kind.features[0] for kind in KINDS.values()
+                                           if kind.features and self.plan.features.issuperset(kind.features)}
+        if len(names) >= STEPS - 1 and names.count("publish") >= 3 and with_steps <= used and not self.uncreated:
+            raise Planned(self.plan)
+
+
+class Planned(BaseException):
+    """Not an Exception, which Hypothesis would take for a failure."""
+
+    def __init__(self, plan: Plan) -> None:
+        self.plan = plan
+
+
+def add_rules() -> None:
+    """A rule has no weight, so a step gets as many rules as it weighs."""
+    def rule_for(name: str, kind: Kind) -> Any:
+        def rule(self: Planner, data: Any) -> None:
+            self.take(name, data)
+        rule.__name__ = name
+        return stateful.precondition(lambda self: self.can_take(kind))(stateful.rule(data=strategies.data())(rule))
+
+    for name, kind in KINDS.items():
+        for number in range(kind.weight):
+            setattr(Planner, f"{name}_{number}", rule_for(name, kind))
+
+
+add_rules()
+
+
+def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
+    """It has the features `required`, or else the seed's pair."""
+    required = required or set(pair_of(seed)) - excluded
+    settings = hypothesis.settings(max_examples=100, stateful_step_count=STEPS, phases=[hypothesis.Phase.generate], database=None,
+                                   deadline=None, suppress_health_check=hypothesis.HealthCheck.all())
+    for attempt in range(100):
+        try:
+            with contextlib.suppress(hypothesis.errors.Unsatisfiable):
+                stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: Planner(required, excluded)),
+                                                   settings=settings)
+        except Planned as planned:
+            return planned.plan
+    raise ValueError(f"no plan has the features {', '.join(sorted(required))}")

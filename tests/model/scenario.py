@@ -1,0 +1,68 @@
+"""A plan as a script that runs by itself: how a finding is printed, and what the printed script imports."""
+import argparse
+import contextlib
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import features
+from execution import Setup, execute
+from oracle import Finding
+from planner import Plan
+from steps import KINDS, Step
+from support.programs import free_port
+from support.rabbitmq import a_rabbitmq
+from world import RabbitMQ
+
+HERE = Path(__file__).resolve().parent
+BUILT = HERE.parents[1] / "build" / "release" / "apps"
+
+
+def script_of(plan: Plan, finding: Finding) -> str:
+    options = [f"nodes={plan.nodes}", *["trash=True"] * (finding.kind == "not in the trash"),
+               *["rabbitmq=True"] * (finding.kind == "dropped")]
+    return "\n".join([
+        "#!/usr/bin/python3", *(f"# {line}" for line in f"{finding.kind}: {finding.text}".splitlines()), "import sys",
+        f"sys.path.insert(0, {str(HERE)!r})", "from scenario import scenario", "",
+        f"with scenario({', '.join(options)}) as run:", *(f"    run.{step}" for step in plan.steps), ""])
+
+
+@contextlib.contextmanager
+def running_rabbitmq() -> Iterator[RabbitMQ]:
+    port = free_port()
+    with tempfile.TemporaryDirectory(prefix="waybill-model-") as work, a_rabbitmq(Path(work), management_port=port) as address:
+        yield RabbitMQ(address, f"127.0.0.1:{port}")
+
+
+class Recorder:
+    """It has a method for each kind of step."""
+
+    def __init__(self) -> None:
+        self.steps: list[Step] = []
+
+    def __getattr__(self, name: str) -> Callable[..., None]:
+        if name not in KINDS:
+            raise AttributeError(f"there is no step {name}; the steps are {', '.join(KINDS)}")
+
+        def record(**arguments: Any) -> None:
+            self.steps.append(Step(name, arguments))
+        return record
+
+
+@contextlib.contextmanager
+def scenario(nodes: int, trash: bool = False, rabbitmq: bool = False) -> Iterator[Recorder]:
+    """Runs the body's steps when it ends, and exits with 1 if the oracle finds something."""
+    parser = argparse.ArgumentParser(description="Runs a scenario of tests/model on nodes of its own.")
+    parser.add_argument("--bin", type=Path, default=BUILT, help="the build's apps folder (default: this checkout's)")
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the nodes' data and logs below this folder")
+    options = parser.parse_args()
+    recorder = Recorder()
+    yield recorder
+    with running_rabbitmq() if rabbitmq else contextlib.nullcontext() as server:
+        plan = Plan(nodes, {"trash"} if trash else set(features.OF_AMQP), recorder.steps)
+        finding = execute(Setup(options.bin.resolve(), server, options.keep), plan).finding
+    if finding:
+        sys.exit(f"{finding.kind}: {finding.text}")
+    print("nothing found")

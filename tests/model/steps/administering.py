@@ -1,0 +1,120 @@
+"""Steps that discard messages on request, and bring them back."""
+import contextlib
+
+from clients import Refused, amqp
+from oracle import QUEUE, Topic
+from steps import GROUP, Choice, Hint, step
+from steps.declaring import create, is_stored, set_group
+from world import MISSING, World
+
+
+def knows(topic: Topic, group: str) -> bool:
+    return group in topic.groups and is_stored(topic, group)
+
+
+def on_channel(world: World, queue: Topic, method: str) -> None:
+    def call(connection: amqp.Connection) -> None:
+        with amqp.guarded(), connection.pika.channel() as channel:
+            getattr(channel, method)(queue.name)
+    world.insist(lambda: world.over_amqp(queue, call), ["404"])
+
+
+@step("seek", weight=4, after="publish", group=GROUP, to=Choice("earliest", "latest"))
+def seek(world: World, topic: Topic, group: str = "billing", to: str = "earliest") -> bool:
+    if not knows(topic, group) and not set_group(world, topic, group):
+        return False
+    world.stop_clients(topic, group)
+    is_done = world.command("group", "seek", topic.name, group, to, "--yes")
+    world.note_dead_letters(topic)
+    if to == "latest":
+        topic.seek_to_end(group)
+    elif is_done:
+        topic.seek_to_start(group)
+    return is_done
+
+
+@step("purge", after="publish", group=GROUP, all_groups=Hint(False, False, native=[True]))
+def purge(world: World, topic: Topic, group: str = "billing", all_groups: bool = False) -> bool:
+    groups = list(topic.groups) if all_groups and not topic.is_exclusive else [group]
+    if groups == [QUEUE] and topic.kind in ("classic", "quorum"):
+        on_channel(world, topic, "queue_purge")
+    elif all_groups and not topic.is_exclusive or knows(topic, group):
+        world.command("topic", "purge", topic.name, "--yes", *["--group", group] * (not all_groups))
+        topic.unread.debts, topic.kept.debts = {}, {}
+    else:
+        return False
+    world.apply_settings()
+    for each in groups:
+        topic.purge(each)
+    return True
+
+
+@step("trash", "purge", weight=3, after="purge", group=GROUP)
+def undo_purge(world: World, topic: Topic, group: str = "billing") -> bool:
+    if not knows(topic, group):
+        return False
+    world.stop_clients(topic, group)
+    topic.replay()
+    is_done = world.command("trash", "restore", topic.name, "--group", group, refusals=(*MISSING, "not_found", "failed"))
+    if is_done:
+        topic.undo_purge(group)
+    return is_done
+
+
+@step("delete", weight=1, after="publish", group=GROUP, undo=Choice(False, trash=[True] * 2))
+def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool = False) -> bool:
+    if group == QUEUE or not knows(topic, group):
+        return False
+    world.stop_clients(topic, group)
+    world.command("group", "delete", topic.name, group, "--yes")
+    world.apply_settings()
+    if undo:
+        topic.replay()
+        world.command("trash", "restore", topic.name, "--group", group, refusals=(*MISSING, "not_found"))
+        set_group(world, topic, group)  # an empty one does not go to the trash
+        topic.groups[group].ordered = False
+    else:
+        topic.delete_group(group)
+    return True
+
+
+@step("delete", after="publish", undo=Choice(False, trash=[True] * 2))
+def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
+    """With `undo` it comes back from the trash instead, unless it was empty."""
+    world.stop_clients(topic)
+    if topic.name not in world.oracle.topics:
+        return
+    if topic.kind:
+        on_channel(world, topic, "queue_delete")
+    else:
+        world.command("topic", "delete", topic.name, "--yes")
+    world.apply_settings()
+    if undo and not topic.is_exclusive and not topic.may_be_missing:
+        newest: list[str] = []
+        world.insist(lambda: newest.extend(each["item"] for each in world.native().call("trash", "list")
+                                           if each["topic"] == topic.name and each["item"] not in world.known_trash
+                                           and each["item"].startswith("topic-")))
+        if newest and world.command("trash", "restore", topic.name, "--item", newest[-1], refusals=["not_found"]):
+            world.oracle.disturb()
+            return
+        world.oracle.forget(topic.name)
+    else:
+        world.oracle.delete(topic.name)
+    if not world.rabbitmq:
+        with contextlib.suppress(Refused):
+            world.known_trash |= {each["item"] for each in world.native().call("trash", "list")}
+    create(world, Topic(topic.name, topic.partitions, topic.kind, topic.arguments, topic.is_exclusive))
+
+
+@step("redrive", weight=3, after="consume", group=GROUP)
+def redrive(world: World, topic: Topic, group: str = "billing") -> bool:
+    if not knows(topic, group):
+        return False
+    world.note_dead_letters(topic)
+    topic.replay()
+    for debt in topic.groups[group].debts.values():
+        debt.may_be_gone = True  # for the other groups: a redriven message is this one's alone
+    topic.unread.debts = {}
+    with contextlib.suppress(Refused):
+        world.native().run("dlq", "redrive", topic.name, "--group", group, "--all")
+    return True

@@ -1,0 +1,193 @@
+"""Steps that create topics, queues and groups, and change their settings."""
+import math
+from typing import Any
+
+from hypothesis import strategies
+
+from clients import kafka
+from clients.amqp import EXCHANGE
+from oracle import QUEUE, Group, Topic
+from queue_settings import Policy, Settings
+from steps import GROUP, Choice, Drawn, Hint, step
+from world import MISSING, World
+
+QUEUES = ["jobs", "jobs.failed"]
+KAFKA_GROUP, COPY_GROUP = "reports", "mirroring"
+BYTES = 1_200_000  # two large messages
+
+
+def create(world: World, topic: Topic, *options: str) -> None:
+    if topic.kind:
+        topic.groups[QUEUE] = Group()
+        world.declare(topic)
+    else:
+        world.command("topic", "create", topic.name, "--if-not-exists", "--partitions", topic.partitions, *options, refusals=())
+    world.oracle.topics[topic.name] = topic
+
+
+@step("topics", weight=4, partitions=Choice(1, 3), single_replica=Hint(False, False, kill=[True]))
+def create_topic(world: World, name: str, partitions: int = 1, single_replica: bool = False) -> None:
+    create(world, Topic(name, partitions), *["--replicas=1", "--allow-single-replica"] * single_replica)
+
+
+@step("queues", weight=6, kind=Choice("classic", quorum=["quorum"] * 3, streams=["stream"] * 3, exclusive=["exclusive"] * 3),
+      limit=Choice(0, limits=[2, 8, 8]), overflow=Hint("", "", "", limits=["drop-head", "reject-publish"]),
+      ttl=Choice(0, 0, expiry=[1, 1, 3600]), priorities=Choice(False, priorities=[True] * 4),
+      dead_letters=Choice(False, dead_letter_exchanges=[True] * 2))
+def declare_queue(world: World, name: str, kind: str = "classic", limit: int = 0, overflow: str = "", ttl: int = 0,
+                  priorities: bool = False, dead_letters: bool = False) -> None:
+    arguments: Settings = {"max-age": ttl and f"{ttl}s", "max-length-bytes": limit and BYTES} if kind == "stream" else {
+        "max-length": limit, "overflow": overflow, "message-ttl": ttl * 1000,
+        "max-priority": 9 * (priorities and kind != "quorum"), **(route_to(QUEUES[name == QUEUES[0]]) if dead_letters else {})}
+    world.has_timers |= ttl == 1
+    create(world, Topic(name, kind=kind.replace("exclusive", "classic"), is_exclusive=kind == "exclusive",
+                        arguments={key: value for key, value in arguments.items() if value}))
+    if any(each.matches(name) for each in world.oracle.policies.values()):
+        world.meet("policies", name)
+
+
+def route_to(queue: str) -> Settings:
+    return {"dead-letter-exchange": EXCHANGE, "dead-letter-routing-key": queue}
+
+
+def patterns(_: set[str]) -> Any:
+    """In PCRE's several spellings."""
+    parts = (["", "^", r"\A"], [".*", "jobs", r".*\.failed", r"\Qjobs.\Efailed"], ["", "$", r"\z"])
+    plain = strategies.tuples(*map(strategies.sampled_from, parts)).map("".join)
+    return strategies.one_of(strategies.just(".*"), plain, plain.map(lambda pattern: f"^(?!{pattern})"))
+
+
+def definitions(features: set[str]) -> Any:
+    """Those of the run's features are more likely."""
+    parts = Choice(
+        {"ha-mode": "all"}, {"queue-mode": "lazy"}, {"max-length": 2}, {"message-ttl": 1000}, {"expires": 1000},
+        {"overflow": "reject-publish"}, quorum=[{"delivery-limit": 2}],
+        limits=[{"max-length": 8}, {"max-length-bytes": BYTES}, {"overflow": "drop-head"}, *[{"overflow": "reject-publish"}] * 3],
+        expiry=[{"message-ttl": 1000}, {"message-ttl": 3_600_000}], large=[{"max-length-bytes": BYTES}] * 2,
+        streams=[{"max-age": "1s"}, {"max-age": "30D"}] * 3, dead_letter_exchanges=[*map(route_to, QUEUES)] * 2)
+    return strategies.lists(parts.strategy(features), min_size=1, max_size=2).map(
+        lambda found: {key: value for part in found for key, value in part.items()})
+
+
+def change_policy(world: World, policy: str, new: Policy | None) -> None:
+    if new:
+        world.insist(lambda: world.manage("PUT", "policies", policy, {
+            "pattern": new.pattern, "definition": new.definition, "priority": new.priority, "apply-to": "queues"}), ())
+    else:
+        world.insist(lambda: world.manage("DELETE", "policies", policy), ["404"])
+    world.apply_settings()
+    old = world.oracle.policies.pop(policy, None)
+    world.oracle.policies |= {policy: new} if new else {}
+    world.has_timers = True
+    for queue in [each for each in world.oracle.topics.values() if each.kind]:
+        if any(each.matches(queue.name) for each in (old, new) if each):
+            world.meet("policies", queue.name)
+        group = queue.groups[QUEUE]
+        group.is_jumbled |= not all(group.held.values()) or bool(group.left - group.acked)  # a new leader counts them now
+        if queue.may_be_missing and queue.name in world.oracle.topics:
+            world.declare(queue)
+
+
+@step("policies", weight=4, policy=Choice("a", "b"), pattern=Drawn(patterns), definition=Drawn(definitions),
+      priority=Choice(0, 1))
+def set_policy(world: World, definition: Settings, policy: str = "a", pattern: str = ".*", priority: int = 0) -> bool:
+    change_policy(world, policy, Policy(pattern, definition, priority))
+    return False  # it has met only the queues that it matches
+
+
+@step("policies", weight=1, after="set_policy", policy=Choice("a", "b"))
+def delete_policy(world: World, policy: str = "a") -> bool:
+    change_policy(world, policy, None)
+    return False
+
+
+def is_stored(topic: Topic, group: str) -> bool:
+    """Whether commands know the group."""
+    return not topic.is_exclusive and (group != QUEUE or topic.kind in ("classic", "quorum"))
+
+
+def set_group(world: World, topic: Topic, group: str, *options: str) -> bool:
+    """Creates it if need be. @returns false if it cannot have these options"""
+    if not is_stored(topic, group) or options and group in (KAFKA_GROUP, COPY_GROUP):
+        return False
+    kind = ["--kind=offsets"] * (group == KAFKA_GROUP)
+    if not world.command("group", "set", topic.name, group, *kind, *options, refusals=(*MISSING, "bad_argument")):
+        return False
+    note_group(world, topic, group)
+    return True
+
+
+def note_group(world: World, topic: Topic, group: str) -> None:
+    if group not in topic.groups:
+        world.note_dead_letters(topic)
+        topic.create_group(group)
+
+
+@step("topics", weight=1, group=GROUP)
+def create_group(world: World, topic: Topic, group: str = "billing") -> bool:
+    return set_group(world, topic, group)
+
+
+@step("filters", weight=3, group=GROUP, tag=Choice("red", "blue", "green", ""))
+def set_filter(world: World, topic: Topic, group: str = "billing", tag: str = "") -> bool:
+    if not set_group(world, topic, group, f"--tag={tag}" if tag else "--no-filter"):
+        return False
+    world.apply_settings()
+    topic.groups[group].tag = tag
+    return True
+
+
+@step("limits", "topics", group=GROUP, limit=Choice(2, 8, "none"),
+      overflow=Choice("refuse", "dead-letter", "dead-letter", "refuse-and-dead-letter"))
+def limit_group(world: World, topic: Topic, group: str = "billing", limit: int | str = 2, overflow: str = "refuse") -> bool:
+    return set_group(world, topic, group, f"--max-length={limit}", f"--overflow={overflow}")
+
+
+@step("priorities", "topics", group=GROUP, priorities=Choice(9, 9, 0))
+def prioritize_group(world: World, topic: Topic, group: str = "billing", priorities: int = 9) -> bool:
+    return set_group(world, topic, group, f"--priorities={priorities}")
+
+
+@step("group_settings", weight=3, group=GROUP,
+      option=Choice("--ordered", "--ordered", "--unordered", "--attempts=1", "--attempts=2", "--single-active", "--lease=1s"))
+def change_group(world: World, topic: Topic, group: str = "billing", option: str = "--ordered") -> bool:
+    if not set_group(world, topic, group, option):
+        return False
+    changed = topic.groups[group]
+    changed.is_fragile |= option.startswith("--attempts")
+    if option.endswith("ordered"):
+        changed.ordered, changed.last_of_lane = option == "--ordered" and group != QUEUE, {}  # a policy resets a queue's
+    return True
+
+
+@step("keep", weight=3, how=Hint("--keep=1h", "--keep=1h", "--keep=0", kafka=["cleanup.policy=compact", "retention.ms=-1"]))
+def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
+    """A topic cannot keep messages for longer than its maximum retention, so that ends."""
+    if topic.kind == "stream" or topic.is_exclusive or topic.kind and not how.startswith("--"):
+        return False
+    if not world.command("topic", "set", topic.name, "--retain-age=0", *[how] * how.startswith("--")):
+        return False
+    world.apply_settings()
+    topic.retain_age = math.inf
+    if not how.startswith("--"):
+        world.insist(lambda: kafka.alter_topic(world.address("kafka"), topic.name, dict([how.split("=")])))
+        world.meet("kafka", topic.name)
+    world.note_dead_letters(topic)
+    topic.keep(how != "--keep=0")
+    return True
+
+
+@step("retention", weight=4, age=Choice(1, 1, 0, 0, 3600))
+def set_retention(world: World, topic: Topic, age: int = 1) -> bool:
+    """A stream's is that of its arguments and policy."""
+    if topic.kind == "stream":
+        change_policy(world, "a", Policy(f"^{topic.name}$", {"max-age": f"{age}s" if age else "30D"}, 0))
+        return True
+    if topic.is_exclusive or not world.command("topic", "set", topic.name, f"--retain-age={age}", *["--keep=0"] * (age > 0)):
+        return False
+    world.apply_settings()
+    topic.retain_age = age or math.inf
+    if age:
+        topic.keep(False)
+    world.has_timers = True
+    return True

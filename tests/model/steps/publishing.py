@@ -1,0 +1,74 @@
+"""Steps of producers."""
+import contextlib
+import math
+import time
+
+from clients import Batch, Refused, http, kafka
+from oracle import CONFIRMED, ROLLED_BACK, UNDECIDED, Message, Topic
+from steps import NODE, Choice, Hint, step
+from world import MISSING, World
+
+LARGE = 500_000  # bytes
+VIA = Hint(native=["native"], amqp=["amqp"], http=["http"], kafka=["kafka"])
+
+
+@step(weight=7, via=VIA, node=NODE, count=Choice(1, 3, 3, 8, 8, 20), key=Choice("", "a", "b"),
+      tag=Hint("", filters=["red", "blue"] * 2), priority=Choice(0, priorities=[1, 5]), delay=Choice(0, delays=[0.3, 1]),
+      ttl=Choice(0, 0, expiry=[0.3, 1, 3600]), large=Choice(False, large=[True] * 2),
+      prepare=Choice(False, half_messages=[True]), defaults=Hint(False, defaults=[True]))
+def publish(world: World, topic: Topic, via: str = "native", node: int = 0, count: int = 1, key: str = "", tag: str = "",
+            priority: int = 0, delay: float = 0, ttl: float = 0, large: bool = False, prepare: bool = False,
+            defaults: bool = False) -> None:
+    """What the protocol cannot express goes over HTTP."""
+    if prepare:
+        delay = ttl = 0
+    ttl += delay if ttl else 0
+    if topic.is_exclusive:
+        via, delay, prepare = "amqp", 0, False
+    elif via in ("amqp", "kafka") and (delay or prepare) or via == "kafka" and ttl:
+        via = "http"
+    now = time.time()
+    is_retried = via == "kafka" and defaults
+    lane = "" if topic.partitions == 1 else f"{key} {via == 'kafka'}"  # librdkafka has its own hash
+    in_turn = bool(key or not lane) and not (delay or prepare or priority or is_retried)
+    messages = [Message(next(world.counter), now, lane, LARGE if large else 8, tag, now + (ttl or math.inf), in_turn=in_turn,
+                        may_repeat=is_retried) for _ in range(count)]
+    if priority:
+        for earlier in topic.messages:
+            earlier.in_turn = False
+    for message in messages:
+        topic.add(message)
+    world.has_timers |= 0 < max(delay, ttl % 3600)
+    with contextlib.suppress(Refused):
+        send(world, topic, via, node, Batch(topic.name, messages, key, tag, priority, delay, ttl, prepare, defaults))
+    world.meet(via, topic.name)
+
+
+def send(world: World, topic: Topic, via: str, node: int, batch: Batch) -> None:
+    if via == "native":
+        world.native(node).publish(batch)
+    elif via == "http":
+        http.publish(world.address("http", node), batch)
+    elif via == "kafka":
+        kafka.publish(world.address("kafka", node), batch)
+    else:
+        with contextlib.closing(world.connect(node)) as connection:
+            connection.publish(batch, bool(topic.kind))
+
+
+@step("half_messages", weight=3, after="publish", outcome=Choice("commit", "commit", "rollback"), count=Choice(1, 3, 100))
+def decide(world: World, topic: Topic, outcome: str = "commit", count: int = 100) -> bool:
+    """The oldest undecided messages. If a commit is refused, only retention is an excuse."""
+    messages = [each for each in topic.messages if each.state == UNDECIDED][:count]
+    receipts = "".join(f"{each.receipt}\n" for each in messages)
+    for message in messages:
+        message.state = CONFIRMED if outcome == "commit" else ROLLED_BACK
+    if messages:
+        world.insist(lambda: world.native().call("transaction", outcome, text=receipts),
+                     (*MISSING, "failed", "already_decided", "too_old_to_know"))
+    return bool(messages)
+
+
+@step(weight=1, after="publish", most=2, seconds=Hint(0.1, delays=[1], expiry=[1.3], retention=[2], policies=[1.5], streams=[2]))
+def wait(_: World, seconds: float = 1) -> None:
+    time.sleep(seconds)

@@ -1,0 +1,275 @@
+"""One run's broker, its clients and its oracle: what every step works on."""
+import contextlib
+import dataclasses
+import itertools
+import json
+import signal
+import time
+from collections.abc import Callable, Iterable
+from pathlib import Path
+
+from clients import Holder, Reading, Refused, amqp, http, native
+from oracle import ACKED, QUEUE, Finding, Oracle, Topic
+from support.cluster import Cluster
+from support.processes import Process
+from support.programs import ask_http
+from support.zookeeper import ZOOKEEPER
+
+RECOVERY_TIMEOUT = 60  # seconds in which a cluster without faults must serve again
+MISSING = ("unknown_topic", "unknown_group")  # if that is a loss, the debts show it
+# Short timers, so that a run of seconds sees their effects.
+FLAGS = ["--partitions.retention-interval=200ms", "--delivery.delay=50ms", "--delivery.delay-max=200ms", "--delivery.lease=3s",
+         "--amqp.confirm-timeout=2s", "--kafka.rebalance-delay=10ms", "--kafka.auto-create=false", "--storage.disk-free-min=0",
+         "--storage.generation-bytes=16MiB", "--net.allow-insecure=true"]
+
+
+@dataclasses.dataclass(frozen=True)
+class RabbitMQ:
+    amqp: str
+    management: str
+    vhost: str = ""
+
+
+class World:
+    """On RabbitMQ there is no `cluster`, and only the steps of AMQP work."""
+
+    def __init__(self, broker: Cluster | RabbitMQ, work: Path) -> None:
+        self.work = work
+        self.rabbitmq = broker if isinstance(broker, RabbitMQ) else None
+        if isinstance(broker, Cluster):
+            self.cluster = broker
+        self.oracle = Oracle()
+        self.counter = itertools.count(1)
+        self.met: dict[str, set[str]] = {}  # the features that each topic has seen
+        self.seen: set[int] = set()  # by any consumer
+        self.holders: list[tuple[Holder, str]] = []  # each with its node's address
+        self.owner: amqp.Connection | None = None  # of the exclusive queues
+        self.instances: dict[str, Process] = {}  # of broadcasts, by topic
+        self.known_trash: set[str] = set()  # the items of topics that were deleted for good reason
+        self.has_timers = False
+        self.repairs: list[Callable[[], object]] = []  # what `heal` has to do, beside starting processes
+        self.is_faulty = False
+        self.is_wrecked = False  # all disks are lost, and nothing is restored yet
+        self.was_restored = False
+        self.history: list[tuple[float, Oracle]] = []  # after each step since the first backup
+        self.backed_up = 0  # how much of `history` the archive has
+        self.standbys: dict[str, Oracle] = {}  # by node, the most recent last
+
+    # ---- Connecting
+
+    def running(self, first: int = 0) -> list[str]:
+        names = list(self.cluster.nodes)
+        return [name for name in names[first:] + names[:first] if self.cluster.nodes[name].wanted]
+
+    def address(self, listener: str, node: int = 0) -> str:
+        if self.rabbitmq:
+            return self.rabbitmq.amqp if listener == "amqp" else self.rabbitmq.management
+        addresses = [self.cluster.nodes[name].listeners[listener] for name in self.running(node)]
+        return ",".join(addresses) if listener == "kafka" else addresses[0]
+
+    def native(self, node: int = 0) -> native.Client:
+        return native.Client(self.cluster.program, [self.cluster.nodes[name].address for name in self.running(node)], self.work)
+
+    def connect(self, node: int = 0) -> amqp.Connection:
+        return amqp.Connection(self.address("amqp", node), self.rabbitmq.vhost if self.rabbitmq else "/")
+
+    def over_amqp(self, topic: Topic, work: Callable[[amqp.Connection], object]) -> None:
+        if topic.is_exclusive:
+            self.owner = self.owner or self.connect()
+            work(self.owner)
+            return
+        connection = self.connect()
+        try:
+            work(connection)
+        finally:
+            connection.close()
+
+    def manage(self, method: str, kind: str, name: str, body: object = None) -> None:
+        """Through RabbitMQ's management API."""
+        login = http.GUEST if self.rabbitmq else {}
+        http.request(self.address("http"), method, f"/api/{kind}/{self.rabbitmq.vhost if self.rabbitmq else '%2F'}/{name}",
+                     "" if body is None else json.dumps(body), {"Content-Type": "application/json", **login})
+
+    # ---- Requests whose outcome the oracle must know
+
+    def insist(self, request: Callable[[], object], refusals: Iterable[str] = MISSING) -> bool:
+        """If it fails, all faults end, and it is repeated. @returns false if the answer is one of `refusals`"""
+        deadline = 0.0
+        while True:
+            try:
+                request()
+                return True
+            except Refused as refused:
+                if refused.code in refusals and not self.is_faulty:
+                    return False
+                if deadline and time.monotonic() > deadline:
+                    raise Finding(f"refused with {refused.code}", f"without any fault: {refused}") from None
+            self.heal()
+            deadline = deadline or time.monotonic() + RECOVERY_TIMEOUT / 2
+            time.sleep(0.2)
+
+    def command(self, *words: object, refusals: Iterable[str] = MISSING, timeout: int = 5) -> bool:
+        return self.insist(lambda: self.native().call(*words, timeout=timeout), refusals)
+
+    def require(self, *words: object) -> None:
+        """For a command that needs no cluster."""
+        try:
+            self.native().call(*words)
+        except Refused as refused:
+            raise Finding(f"refused with {refused.code}", str(refused)) from None
+
+    def dead_letters(self, topic: Topic, group: str) -> set[int]:
+        found: set[int] = set()
+        if not self.rabbitmq and not (group == QUEUE and (topic.kind == "stream" or topic.is_exclusive)):
+            self.insist(lambda: found.update(http.dead_letters(self.address("http"), topic.name, group)), ["404"])
+        topic.ever_dead |= found
+        return found
+
+    def note_dead_letters(self, topic: Topic) -> None:
+        """Call it after the request whose effect depends on them, so that none is missed."""
+        self.apply_settings()
+        for group in topic.groups:
+            self.dead_letters(topic, group)
+
+    def declare(self, queue: Topic) -> None:
+        self.insist(lambda: self.over_amqp(queue, lambda connection: connection.declare(queue)), ())
+        queue.may_be_missing = "expires" in self.oracle.settings(queue)
+
+    # ---- What clients saw
+
+    def meet(self, feature: str, *topics: str) -> None:
+        for topic in topics:
+            self.met.setdefault(topic, set()).add(feature)
+
+    def apply_settings(self) -> None:
+        self.oracle.apply_settings(time.time())
+
+    def note_deliveries(self, reading: Reading, start: int = 0) -> None:
+        self.seen |= reading.numbers()
+        if not self.rabbitmq:
+            self.oracle.topics[reading.topic].deliver(reading.group, reading.deliveries[start:])
+
+    def note_outcome(self, reading: Reading) -> None:
+        topic = self.oracle.topics[reading.topic]
+        if reading.group in topic.groups:
+            topic.settle(reading.group, reading.numbers(), reading.outcome, reading.answered)
+
+    def poll_holders(self) -> None:
+        if self.is_faulty:
+            self.apply_settings()  # a subscription may have had no credit when the last messages came
+        for holder, _ in list(self.holders):
+            reading, known = holder.reading, len(holder.reading.deliveries)
+            try:
+                holder.poll()
+            except Refused:
+                self.release(holder, "disconnect")
+                continue
+            topic = self.oracle.topics[reading.topic]
+            self.seen |= reading.numbers()
+            topic.unread.excuse(ACKED, reading.numbers())
+            topic.hold(reading.group, (number for number, _ in reading.deliveries[known:]), not self.is_faulty)
+
+    def release(self, holder: Holder, outcome: str) -> None:
+        self.holders = [each for each in self.holders if each[0] is not holder]
+        holder.reading.outcome = outcome
+        with contextlib.suppress(Refused):
+            holder.release()
+        if isinstance(holder, amqp.Holder) and holder.connection is not self.owner:
+            holder.connection.close()
+        self.note_outcome(holder.reading)
+        self.check_owner()
+
+    def check_owner(self) -> None:
+        """Exclusive queues end with their connection."""
+        if self.owner and not self.owner.is_alive():
+            self.owner.close()
+            self.owner = None
+            for topic in [each for each in self.oracle.topics.values() if each.is_exclusive]:
+                self.holders = [each for each in self.holders if each[0].reading.topic != topic.name]
+                self.apply_settings()
+                self.oracle.delete(topic.name)
+
+    def stop_instance(self, topic: Topic) -> None:
+        if instance := self.instances.pop(topic.name, None):
+            instance.signal(signal.SIGTERM)
+            instance.await_end(10)
+            reading = Reading(topic.name, topic.broadcast, 0, "ack")
+            native.read_messages("\n".join(line for line in instance.log.read_text().splitlines() if '"body":' in line), reading)
+            self.seen |= reading.numbers()
+            topic.unread.excuse(ACKED, reading.numbers())
+            self.note_outcome(reading)
+
+    def stop_clients(self, topic: Topic, group: str = "") -> None:
+        for holder, _ in list(self.holders):
+            if holder.reading.topic == topic.name and group in ("", holder.reading.group):
+                self.release(holder, "requeue")
+        if not group:
+            self.stop_instance(topic)
+
+    # ---- Faults
+
+    def disturb(self, *lost: str) -> None:
+        """Call it before a fault. The nodes `lost` will lose their clients."""
+        self.is_faulty = True
+        self.oracle.disturb()
+        addresses = {address for name in lost for address in self.cluster.nodes[name].listeners.values()}
+        for holder, address in list(self.holders):
+            if address in addresses:
+                self.release(holder, "disconnect")
+
+    def check_processes(self) -> None:
+        for each in [] if self.rabbitmq else self.cluster.processes.values():
+            if each.wanted and not each.is_running():
+                raise Finding("crashed", f"{each.name} ended with {each.process.returncode}: {each.log.read_text()[-1500:]}")
+
+    def lacking(self) -> list[str]:
+        """@returns what the cluster does not serve, or not with all replicas"""
+        if ZOOKEEPER in self.cluster.processes:
+            for name, address in self.cluster.addresses("http").items():
+                if "\nwaybill_coordinator_connected 1\n" not in ask_http(address, "/metrics")[1]:
+                    return [f"node {name} has no session"]
+        partitions = self.native().call("partition", "list")
+        listed = {each["topic"] for each in partitions}
+        return [f"{each['topic']}/{each['partition']} is {each['state']}, in sync: {each['in_sync']}; {each['detail']}"
+                for each in partitions if each["state"] != "leading" or len(each["in_sync"]) < len(each["replicas"])] + [
+                f"{name} is missing" for name, topic in self.oracle.topics.items()
+                if name not in listed and not (topic.may_be_missing or topic.is_exclusive or self.is_wrecked)]
+
+    def heal(self) -> None:
+        """Ends all faults, and does what the manual asks of an operator until everything is served."""
+        if not self.is_faulty:
+            return
+        self.check_processes()
+        self.cluster.start()
+        for name in self.cluster.nodes:
+            self.cluster.heal(name)
+        started = adopted = time.monotonic()
+        while True:
+            self.check_processes()
+            try:
+                while self.repairs and not self.lacking():
+                    self.repairs[0]()
+                    self.repairs.pop(0)
+                if not (lacking := self.lacking()) and not self.repairs:
+                    break
+            except (Refused, OSError) as error:
+                lacking = [str(error)]
+            if time.monotonic() > started + RECOVERY_TIMEOUT:
+                raise Finding("unavailable", f"{RECOVERY_TIMEOUT} s after the last fault: {'; '.join(lacking)}")
+            if time.monotonic() > adopted + 3 and ZOOKEEPER in self.cluster.processes:
+                self.native().run("cluster", "adopt", "--yes")
+                adopted = time.monotonic()
+            time.sleep(0.2)
+        self.oracle.disturb()
+        self.check_owner()
+        self.poll_holders()
+        self.is_faulty = False
+
+    def close(self) -> None:
+        for holder, _ in self.holders:
+            if isinstance(holder, amqp.Holder):
+                holder.connection.close()
+        if self.owner:
+            self.owner.close()
+        for instance in self.instances.values():
+            instance.kill_if_alive()
