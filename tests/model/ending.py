@@ -114,8 +114,9 @@ def check_trash(world: World) -> None:
     discarded = {debt.message.number: (where, debt.excuses) for where, debt in world.oracle.debts()
                  if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, DELETED, "dead"}}
     sources = list(world.oracle.topics.values())
-    for number in {each.number for topic in sources if topic.kind == "stream" for each in topic.messages} & world.seen:
-        discarded.pop(number, None)  # a stream's debts stay open when they are read
+    for stream in [{each.number for each in topic.messages} for topic in sources if topic.kind == "stream"]:
+        if stream & world.seen:  # pika rejects what it has not shown when it closes, which a stream takes for an ack
+            discarded = {number: each for number, each in discarded.items() if number not in stream}
     if not discarded or any(each.is_exclusive for each in sources):
         return
     world.command("topic", "create", RESCUE, refusals=())

@@ -27,12 +27,13 @@ class Finding(Exception):
 class Message:
     number: int  # in the order of sending; the body begins with it
     sent_at: float
-    lane: str = ""  # the messages of one lane are in one partition
+    lane: str = ""  # the messages of one lane have one key, and are in one partition
     size: int = 0
     tag: str = ""
     expires_at: float = math.inf  # at the earliest
     state: str = UNCONFIRMED
     receipt: str = ""
+    has_key: bool = False
     in_turn: bool = True  # nothing lets later messages pass it
     may_repeat: bool = False  # the log may have it twice
 
@@ -147,32 +148,32 @@ class Topic:
         for group in self.groups.values():
             group.is_jumbled = True
 
-    def deliver(self, name: str, deliveries: list[tuple[int, bool]]) -> None:
-        """One consumer got these numbers, each with whether it was the first attempt."""
-        self.unread.excuse(ACKED, {number for number, _ in deliveries})
-        group = self.groups.get(name, Group())
-        own = {each.number: each for each in self.messages}
-        last_of_lane = group.last_of_lane if group.ordered else {}
-        seen = set()
-        for number, is_first in deliveries:
-            if (message := own.get(number)) is None:  # forwarded, copied, or from before a restore
-                continue
-            what = f"{self.name}/{name} got message {number}"
+    def deliver(self, name: str, numbers: set[int]) -> None:
+        self.unread.excuse(ACKED, numbers)
+        for message in [each for each in self.messages if each.number in numbers]:
+            what = f"{self.name}/{name} got message {message.number}"
             if message.state in (UNDECIDED, ROLLED_BACK):
                 raise Finding("uncommitted", f"{what}, which is {message.state}")
-            if number in group.acked and not message.may_repeat:
+            if message.number in self.groups.get(name, Group()).acked and not message.may_repeat:
                 raise Finding("repeated", f"{what} again, after its acknowledgement was answered")
-            if message.in_turn and message.state == CONFIRMED and number not in seen and (is_first or group.ordered):
-                if number < last_of_lane.get(message.lane, 0):
-                    raise Finding("disordered", f"{what} after message {last_of_lane[message.lane]}")
-                last_of_lane[message.lane] = number
-            seen.add(number)
+
+    def check_order(self, name: str, deliveries: list[tuple[int, bool]]) -> None:
+        """One consumer's first attempts keep the order of a lane, and so does all that an ordered group gets of a key."""
+        group = self.groups.get(name, Group())
+        in_turn = {each.number: each for each in self.messages if each.in_turn and each.state == CONFIRMED}
+        of_consumer: dict[str, int] = {}
+        for number, is_first in deliveries:
+            if message := in_turn.pop(number, None):
+                for last in [of_consumer] * is_first + [group.last_of_lane] * (group.ordered and message.has_key):
+                    if number < last.get(message.lane, 0):
+                        raise Finding("disordered", f"{self.name}/{name} got message {number} after {last[message.lane]}")
+                    last[message.lane] = number
 
     def hold(self, name: str, numbers: Iterable[int], lasts: bool) -> None:
         group = self.groups[name]
         for number in numbers:
             group.held[number] = lasts
-            if number in group.debts and not group.ordered:
+            if number in group.debts:
                 group.debts[number].message.in_turn = False
 
     def settle(self, name: str, numbers: set[int], outcome: str, answered: bool) -> None:

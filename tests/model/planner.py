@@ -2,6 +2,7 @@
 import contextlib
 import dataclasses
 import inspect
+import random
 from typing import Any
 
 import hypothesis
@@ -13,7 +14,7 @@ from steps.declaring import QUEUES
 
 STEPS = 28
 PAIRS = features.pairs_of(features.ALL)
-STRIDE = 7919  # a prime, so that consecutive seeds go through all pairs, and not in their order
+random.Random(0).shuffle(PAIRS)  # consecutive seeds go through all of them
 
 
 @dataclasses.dataclass
@@ -24,27 +25,26 @@ class Plan:
 
 
 def pair_of(seed: int) -> features.Pair:
-    return PAIRS[seed * STRIDE % len(PAIRS)]
+    return PAIRS[seed % len(PAIRS)]
 
 
-@strategies.composite
-def feature_sets(draw: Any, required: set[str], excluded: set[str]) -> set[str]:
+def choose_features(chance: random.Random, required: set[str], excluded: set[str]) -> set[str]:
     chosen: set[str] = set()
     allowed = set(features.ALL) - excluded
-    if required <= features.OF_AMQP and draw(strategies.booleans()):
+    if required <= features.OF_AMQP and chance.random() < 0.5:
         required, allowed = required | {"queues"}, allowed & features.OF_AMQP
 
     def add(feature: str) -> None:
         chosen.add(feature)
         needs = [each for each in features.NEEDS.get(feature, []) if each in allowed]
         if needs and not chosen & set(needs):
-            add(draw(strategies.sampled_from(needs)))
+            add(chance.choice(needs))
 
     def add_some(family: list[str], *counts: int) -> None:
         """Until that many of the family are chosen."""
-        for _ in range(draw(strategies.sampled_from(counts)) - len(chosen & set(family))):
+        for _ in range(chance.choice(counts) - len(chosen & set(family))):
             if fitting := [each for each in family if each in allowed - chosen and features.can_meet(chosen | {each})]:
-                add(draw(strategies.sampled_from(fitting)))
+                add(chance.choice(fitting))
 
     for feature in sorted(required):
         add(feature)
@@ -64,18 +64,10 @@ def feature_sets(draw: Any, required: set[str], excluded: set[str]) -> set[str]:
 class Planner(stateful.RuleBasedStateMachine):
     """Its state is what the plan has created and done so far. `add_rules` gives it a rule for each kind of step."""
 
-    def __init__(self, required: set[str], excluded: set[str]) -> None:
+    def __init__(self, nodes: int, chosen: set[str]) -> None:
         super().__init__()
-        self.required, self.excluded = required, excluded
-        self.plan = Plan(1, set(), [])
+        self.plan = Plan(nodes, chosen, [])
         self.created: list[str] = []
-        self.uncreated: list[str] = []
-
-    @stateful.initialize(data=strategies.data())
-    def choose_features(self, data: Any) -> None:
-        chosen = self.plan.features = data.draw(feature_sets(self.required, self.excluded))
-        sizes = [3] if chosen & set(features.OF_CLUSTERS) else [1, 3] if chosen & {"kill", "takeover"} else [1] * 19 + [3]
-        self.plan.nodes = data.draw(strategies.sampled_from(sizes))
         self.uncreated = ["orders"] if "topics" in chosen else QUEUES[:1 + bool(chosen & {"policies", "dead_letter_exchanges"})]
 
     def can_take(self, kind: Kind) -> bool:
@@ -135,14 +127,17 @@ add_rules()
 
 def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
     """It has the features `required`, or else the seed's pair."""
-    required = required or set(pair_of(seed)) - excluded
+    chance = random.Random(seed)
+    chosen = choose_features(chance, required or set(pair_of(seed)) - excluded, excluded)
+    share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else 0.05
+    nodes = 3 if chance.random() < share else 1
     settings = hypothesis.settings(max_examples=100, stateful_step_count=STEPS, phases=[hypothesis.Phase.generate], database=None,
                                    deadline=None, suppress_health_check=hypothesis.HealthCheck.all())
     for attempt in range(100):
         try:
             with contextlib.suppress(hypothesis.errors.Unsatisfiable):
-                stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: Planner(required, excluded)),
+                stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: Planner(nodes, chosen)),
                                                    settings=settings)
         except Planned as planned:
             return planned.plan
-    raise ValueError(f"no plan has the features {', '.join(sorted(required))}")
+    raise ValueError(f"no plan has the features {', '.join(sorted(chosen))}")

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from clients import Holder, Reading, Refused, amqp, http, native
-from oracle import ACKED, QUEUE, Finding, Oracle, Topic
+from oracle import QUEUE, Finding, Oracle, Topic
 from support.cluster import Cluster
 from support.processes import Process
 from support.programs import ask_http
@@ -144,10 +144,12 @@ class World:
     def apply_settings(self) -> None:
         self.oracle.apply_settings(time.time())
 
-    def note_deliveries(self, reading: Reading, start: int = 0) -> None:
+    def note_deliveries(self, reading: Reading, checks_order: bool = True) -> None:
+        """The order is known only of a consumer that ran while no other did."""
         self.seen |= reading.numbers()
         if not self.rabbitmq:
-            self.oracle.topics[reading.topic].deliver(reading.group, reading.deliveries[start:])
+            self.oracle.topics[reading.topic].deliver(reading.group, reading.numbers())
+            self.oracle.topics[reading.topic].check_order(reading.group, reading.deliveries * checks_order)
 
     def note_outcome(self, reading: Reading) -> None:
         topic = self.oracle.topics[reading.topic]
@@ -164,10 +166,9 @@ class World:
             except Refused:
                 self.release(holder, "disconnect")
                 continue
-            topic = self.oracle.topics[reading.topic]
-            self.seen |= reading.numbers()
-            topic.unread.excuse(ACKED, reading.numbers())
-            topic.hold(reading.group, (number for number, _ in reading.deliveries[known:]), not self.is_faulty)
+            news = dataclasses.replace(reading, deliveries=reading.deliveries[known:])
+            self.note_deliveries(news, checks_order=False)
+            self.oracle.topics[reading.topic].hold(reading.group, news.numbers(), not self.is_faulty)
 
     def release(self, holder: Holder, outcome: str) -> None:
         self.holders = [each for each in self.holders if each[0] is not holder]
@@ -195,8 +196,7 @@ class World:
             instance.await_end(10)
             reading = Reading(topic.name, topic.broadcast, 0, "ack")
             native.read_messages("\n".join(line for line in instance.log.read_text().splitlines() if '"body":' in line), reading)
-            self.seen |= reading.numbers()
-            topic.unread.excuse(ACKED, reading.numbers())
+            self.note_deliveries(reading, checks_order=False)
             self.note_outcome(reading)
 
     def stop_clients(self, topic: Topic, group: str = "") -> None:

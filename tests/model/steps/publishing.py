@@ -29,10 +29,10 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
         via = "http"
     now = time.time()
     is_retried = via == "kafka" and defaults
-    lane = "" if topic.partitions == 1 else f"{key} {via == 'kafka'}"  # librdkafka has its own hash
-    in_turn = bool(key or not lane) and not (delay or prepare or priority or is_retried)
-    messages = [Message(next(world.counter), now, lane, LARGE if large else 8, tag, now + (ttl or math.inf), in_turn=in_turn,
-                        may_repeat=is_retried) for _ in range(count)]
+    lane = key if topic.partitions == 1 else f"{key} {via == 'kafka'}"  # librdkafka has its own hash
+    in_turn = bool(key or topic.partitions == 1) and not (delay or prepare or priority or is_retried)
+    messages = [Message(next(world.counter), now, lane, LARGE if large else 8, tag, now + (ttl or math.inf), has_key=bool(key),
+                        in_turn=in_turn, may_repeat=is_retried) for _ in range(count)]
     if priority:
         for earlier in topic.messages:
             earlier.in_turn = False
