@@ -37,6 +37,8 @@ waybill_long_run(simulation_metadata HOURS 12 PROGRAMS waybill-simulate-metadata
   COMMAND waybill-simulate-metadata --seed ${seed} --histories 1000000)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
+waybill_long_run(model HOURS 4 PROGRAMS waybilld waybill
+                 COMMAND ${tests}/model/run --bin ${apps} --seed ${seed} --minutes 40 --all-pairs)
 waybill_long_run(kafka_chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 5 --rate 100 --no-amqp
           --no-http)

@@ -4,19 +4,20 @@ import dataclasses
 import inspect
 import tempfile
 import time
+import traceback
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
 import features
-from clients import http
+from clients import http_api
 from ending import finish
 from oracle import CONFIRMED, OVERFLOW, RETENTION, Finding
 from planner import Plan
 from steps import KINDS, Step
 from steps.backing_up import remember
 from support.cluster import Cluster
-from support.network import Loopback, Namespaces
+from support.network import Loopback, Namespaces, Network
 from support.zookeeper import ZOOKEEPER
 from world import FLAGS, RabbitMQ, World
 
@@ -60,7 +61,8 @@ def on_waybill(setup: Setup, plan: Plan) -> Iterator[World]:
         work = Path(tempfile.mkdtemp(dir=setup.keep) if setup.keep else
                     cleanup.enter_context(tempfile.TemporaryDirectory(prefix="waybill-model-")))
         is_cut = plan.nodes > 1 and any(each.name == "cut_off" for each in plan.steps)
-        network = cleanup.enter_context(contextlib.closing(Namespaces([*"123", ZOOKEEPER]))) if is_cut else LOOPBACK
+        network: Network = Namespaces([*"123", ZOOKEEPER]) if is_cut else LOOPBACK
+        cleanup.callback(network.close)
         cluster = cleanup.enter_context(Cluster(setup.binaries, work, plan.nodes, *FLAGS, network=network,
                                                 zookeeper=plan.nodes > 1))
         yield cleanup.enter_context(contextlib.closing(World(cluster, work)))
@@ -70,13 +72,13 @@ def on_waybill(setup: Setup, plan: Plan) -> Iterator[World]:
 def on_rabbitmq(server: RabbitMQ) -> Iterator[World]:
     """In a virtual host of its own."""
     broker = dataclasses.replace(server, vhost=uuid.uuid4().hex)
-    headers = {"Content-Type": "application/json", **http.GUEST}
-    http.request(broker.management, "PUT", f"/api/vhosts/{broker.vhost}", "{}", headers, timeout=60)
+    headers = {"Content-Type": "application/json", **http_api.GUEST}
+    http_api.request(broker.management, "PUT", f"/api/vhosts/{broker.vhost}", "{}", headers, timeout=60)
     try:
         with contextlib.closing(World(broker, Path())) as world:
             yield world
     finally:
-        http.request(broker.management, "DELETE", f"/api/vhosts/{broker.vhost}", "", headers, timeout=60)
+        http_api.request(broker.management, "DELETE", f"/api/vhosts/{broker.vhost}", "", headers, timeout=60)
 
 
 def play(world: World, plan: Plan) -> set[int]:
@@ -107,7 +109,7 @@ def execute(setup: Setup, plan: Plan) -> Result:
         for _ in range(COMPARISONS):
             with on_waybill(setup, plan) as world:
                 play(world, plan)
-            result.pairs = {pair for met in world.met.values() for pair in features.pairs_of(met - {"topics"})}
+            result.pairs = {pair for met in world.met.values() for pair in features.pairs_of(met - features.SHAPES)}
             result.confirmed = len({debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED})
             if not setup.rabbitmq or not result.is_compared:
                 return result
@@ -117,6 +119,8 @@ def execute(setup: Setup, plan: Plan) -> Result:
         raise Finding("dropped", f"RabbitMQ kept the messages {sorted(dropped)}, which no client got from Waybill")
     except Finding as finding:
         result.finding = finding
+    except (Exception, SystemExit):  # of the test itself, or of a node that does not start or stop
+        result.finding = Finding("error", traceback.format_exc())
     return result
 
 

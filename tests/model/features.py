@@ -12,6 +12,9 @@ OF_CLUSTERS = ["move", "drain", "remove", "cut_off", "zookeeper"]
 FAULTS = ["kill", *OF_CLUSTERS]
 ALL = PROTOCOLS + HABITS + PROPERTIES + OF_QUEUES + OPERATIONS + FAULTS
 
+# Not features, but a run's shape: it has a topic instead of queues; it has a further group.
+SHAPES = {"topics", "groups"}
+
 # RabbitMQ has these too.
 OF_AMQP = {"amqp", "hold", "reject", "disconnect", "expiry", "priorities", "limits", "large", "purge", "delete", *OF_QUEUES}
 

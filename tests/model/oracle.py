@@ -258,11 +258,11 @@ class Oracle:
         queue = topic.groups[QUEUE]
         target = settings.get("dead-letter-routing-key")
         ttl = settings.get("message-ttl", math.inf) / 1000
+        for message in topic.messages:  # a dead letter leaves its expiry behind
+            message.expires_at = min(message.expires_at, message.sent_at + ttl)
+            queue.expires_at[message.number] = message.expires_at
         for number, debt in queue.debts.items():
-            debt.message.expires_at = min(debt.message.expires_at, debt.message.sent_at + ttl)
-            queue.expires_at.setdefault(number, math.inf)
-            queue.expires_at[number] = min(queue.expires_at[number], debt.message.sent_at + ttl,
-                                           math.inf if number in queue.protected else debt.message.expires_at)
+            queue.expires_at[number] = min(queue.expires_at.get(number, math.inf), debt.message.sent_at + ttl)
         if target and not topic.is_exclusive:
             queue.protected |= queue.debts.keys()
         expired = {number for number, at in queue.expires_at.items() if at <= now}

@@ -12,7 +12,8 @@ import features
 from steps import KINDS, Kind, Step
 from steps.declaring import QUEUES
 
-STEPS = 28
+# Later steps can hide a loss, as a purge does, so short plans find some that long ones miss. A cluster is worth a long one.
+LENGTHS = {1: [8, 8, 12, 12, 18, 28], 3: [14, 20, 28]}
 PAIRS = features.pairs_of(features.ALL)
 random.Random(0).shuffle(PAIRS)  # consecutive seeds go through all of them
 
@@ -48,7 +49,7 @@ def choose_features(chance: random.Random, required: set[str], excluded: set[str
 
     for feature in sorted(required):
         add(feature)
-    add_some(["queues"], 0, 0, 1)
+    add_some(["queues"], 0, 0, 0, 0, 0, 1)
     if "queues" in chosen:
         add_some(["policies"], 0, 1)
         add_some(["dead_letter_exchanges", "quorum", "streams", "exclusive"], 0, 1, 1, 2)
@@ -58,14 +59,17 @@ def choose_features(chance: random.Random, required: set[str], excluded: set[str
     add_some(features.PROPERTIES, 1, 2)
     add_some(features.OPERATIONS, 0, 1, 2)
     add_some(features.FAULTS, 0, 0, 0, 0, 1)
+    if chance.random() < 0.4 and allowed - features.OF_AMQP:
+        chosen.add("groups")
     return chosen if "queues" in chosen else chosen | {"topics"}
 
 
 class Planner(stateful.RuleBasedStateMachine):
     """Its state is what the plan has created and done so far. `add_rules` gives it a rule for each kind of step."""
 
-    def __init__(self, nodes: int, chosen: set[str]) -> None:
+    def __init__(self, nodes: int, chosen: set[str], length: int) -> None:
         super().__init__()
+        self.length = length
         self.plan = Plan(nodes, chosen, [])
         self.created: list[str] = []
         self.uncreated = ["orders"] if "topics" in chosen else QUEUES[:1 + bool(chosen & {"policies", "dead_letter_exchanges"})]
@@ -98,7 +102,7 @@ class Planner(stateful.RuleBasedStateMachine):
         used = {feature for name in names for feature in KINDS[name].features}
         with_steps = self.plan.features & {kind.features[0] for kind in KINDS.values()
                                            if kind.features and self.plan.features.issuperset(kind.features)}
-        if len(names) >= STEPS - 1 and names.count("publish") >= 3 and with_steps <= used and not self.uncreated:
+        if len(names) >= self.length and names.count("publish") >= 2 and with_steps <= used and not self.uncreated:
             raise Planned(self.plan)
 
 
@@ -131,12 +135,14 @@ def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
     chosen = choose_features(chance, required or set(pair_of(seed)) - excluded, excluded)
     share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else 0.05
     nodes = 3 if chance.random() < share else 1
-    settings = hypothesis.settings(max_examples=100, stateful_step_count=STEPS, phases=[hypothesis.Phase.generate], database=None,
-                                   deadline=None, suppress_health_check=hypothesis.HealthCheck.all())
+    shortest = chance.choice(LENGTHS[nodes])
     for attempt in range(100):
+        length = shortest + 2 * attempt  # until there is room for all features
+        settings = hypothesis.settings(max_examples=25, stateful_step_count=length, phases=[hypothesis.Phase.generate],
+                                       database=None, deadline=None, suppress_health_check=hypothesis.HealthCheck.all())
         try:
             with contextlib.suppress(hypothesis.errors.Unsatisfiable):
-                stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: Planner(nodes, chosen)),
+                stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: Planner(nodes, chosen, length)),
                                                    settings=settings)
         except Planned as planned:
             return planned.plan

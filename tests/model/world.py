@@ -8,7 +8,7 @@ import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-from clients import Holder, Reading, Refused, amqp, http, native
+from clients import Holder, Reading, Refused, amqp, http_api, native
 from oracle import QUEUE, Finding, Oracle, Topic
 from support.cluster import Cluster
 from support.processes import Process
@@ -86,8 +86,8 @@ class World:
 
     def manage(self, method: str, kind: str, name: str, body: object = None) -> None:
         """Through RabbitMQ's management API."""
-        login = http.GUEST if self.rabbitmq else {}
-        http.request(self.address("http"), method, f"/api/{kind}/{self.rabbitmq.vhost if self.rabbitmq else '%2F'}/{name}",
+        login = http_api.GUEST if self.rabbitmq else {}
+        http_api.request(self.address("http"), method, f"/api/{kind}/{self.rabbitmq.vhost if self.rabbitmq else '%2F'}/{name}",
                      "" if body is None else json.dumps(body), {"Content-Type": "application/json", **login})
 
     # ---- Requests whose outcome the oracle must know
@@ -121,7 +121,7 @@ class World:
     def dead_letters(self, topic: Topic, group: str) -> set[int]:
         found: set[int] = set()
         if not self.rabbitmq and not (group == QUEUE and (topic.kind == "stream" or topic.is_exclusive)):
-            self.insist(lambda: found.update(http.dead_letters(self.address("http"), topic.name, group)), ["404"])
+            self.insist(lambda: found.update(http_api.dead_letters(self.address("http"), topic.name, group)), ["404"])
         topic.ever_dead |= found
         return found
 

@@ -17,7 +17,7 @@ def guarded(seconds: float = 2 * TIMEOUT) -> Iterator[None]:
     try:
         with deadline(seconds):
             yield
-    except (pika.exceptions.AMQPError, OSError) as error:
+    except (pika.exceptions.AMQPError, OSError, ValueError) as error:  # the last: its socket was closed
         raise Refused(str(getattr(error, "reply_code", "unreachable")), repr(error)) from None
 
 

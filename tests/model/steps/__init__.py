@@ -69,7 +69,7 @@ def step(*features: str, weight: int = 2, after: str = "", most: int = 100, **ch
 
 
 NODE = Choice(0, 1, 2)
-GROUP = Hint(topics=["billing", "billing", "shipping"], queues=["queue"] * 4, native=["billing"], kafka=["reports"],
+GROUP = Hint(topics=["billing"] * 2, queues=["queue"] * 3, groups=["shipping"], kafka=["reports"],
              copy=["mirroring"] * 3)
 
 from steps import administering, backing_up, consuming, declaring, failing, publishing  # noqa: E402, F401

@@ -2,7 +2,7 @@
 import contextlib
 import time
 
-from clients import TIMEOUT, Holder, Reading, Refused, amqp, http, kafka
+from clients import TIMEOUT, Holder, Reading, Refused, amqp, http_api, kafka_api
 from oracle import ACKED, QUEUE, UNCONFIRMED, UNDECIDED, Group, Topic
 from steps import GROUP, NODE, Choice, Hint, step
 from steps.declaring import COPY_GROUP, KAFKA_GROUP, note_group, set_group
@@ -25,7 +25,7 @@ def protocol_for(topic: Topic, group: str, via: str) -> str:
 
 def open_holder(world: World, topic: Topic, via: str, node: int, reading: Reading, subscribes: bool) -> Holder:
     if via == "http":
-        return http.Holder(world.address("http", node), reading)
+        return http_api.Holder(world.address("http", node), reading)
     connection = world.owner if topic.is_exclusive and world.owner else world.connect(node)
     try:
         return amqp.Holder(connection, reading, subscribes, reading.group == QUEUE and topic.kind == "stream")
@@ -42,7 +42,7 @@ def read(world: World, topic: Topic, via: str, node: int, reading: Reading) -> N
         if via == "native":
             world.native(node).consume(reading)
         elif via == "kafka":
-            kafka.consume(world.address("kafka", node), reading, topic.partitions)
+            kafka_api.consume(world.address("kafka", node), reading, topic.partitions)
         else:
             holder = open_holder(world, topic, via, node, reading, subscribes=False)
             reading.outcome = outcome
@@ -102,8 +102,7 @@ def release(world: World, outcome: str = "ack") -> bool:
     return False
 
 
-@step("defaults", weight=3, client=Hint(native=["native"], amqp=["native"], http=["native"],
-                                        kafka=["librdkafka", "kafka-python"] * 2), count=Choice(1, 3))
+@step("defaults", weight=3, most=2, client=Choice("native", "librdkafka", "kafka-python"), count=Choice(1, 3))
 def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -> bool:
     """A consumer of a new group starts at the end, as Kafka's do by default, and reads what is published next."""
     if topic.is_exclusive:
@@ -120,13 +119,13 @@ def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -
             meanwhile()
             world.native().consume(reading, "--from=latest")
         else:
-            clients = {"librdkafka": kafka.follow_with_librdkafka, "kafka-python": kafka.follow_with_kafka_python}
+            clients = {"librdkafka": kafka_api.follow_with_librdkafka, "kafka-python": kafka_api.follow_with_kafka_python}
             clients[client](world.address("kafka"), reading, meanwhile)
     world.note_deliveries(reading)
     return True
 
 
-@step("broadcast", weight=3)
+@step("broadcast", weight=3, most=2)
 def broadcast(world: World, topic: Topic) -> bool:
     """An instance starts, and runs on."""
     if topic.name in world.instances or topic.is_exclusive:

@@ -1,10 +1,11 @@
 """Steps that create topics, queues and groups, and change their settings."""
+import dataclasses
 import math
 from typing import Any
 
 from hypothesis import strategies
 
-from clients import kafka
+from clients import kafka_api
 from clients.amqp import EXCHANGE
 from oracle import QUEUE, Group, Topic
 from queue_settings import Policy, Settings
@@ -71,8 +72,8 @@ def definitions(features: set[str]) -> Any:
 
 def change_policy(world: World, policy: str, new: Policy | None) -> None:
     if new:
-        world.insist(lambda: world.manage("PUT", "policies", policy, {
-            "pattern": new.pattern, "definition": new.definition, "priority": new.priority, "apply-to": "queues"}), ())
+        body = {**dataclasses.asdict(new), "apply-to": "queues"}
+        world.insist(lambda: world.manage("PUT", "policies", policy, body), ())
     else:
         world.insist(lambda: world.manage("DELETE", "policies", policy), ["404"])
     world.apply_settings()
@@ -160,7 +161,8 @@ def change_group(world: World, topic: Topic, group: str = "billing", option: str
     return True
 
 
-@step("keep", weight=3, how=Hint("--keep=1h", "--keep=1h", "--keep=0", kafka=["cleanup.policy=compact", "retention.ms=-1"]))
+@step("keep", weight=3, most=3,
+      how=Hint("--keep=1h", "--keep=1h", "--keep=0", kafka=["cleanup.policy=compact", "retention.ms=-1"]))
 def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
     """A topic cannot keep messages for longer than its maximum retention, so that ends."""
     if topic.kind == "stream" or topic.is_exclusive or topic.kind and not how.startswith("--"):
@@ -170,7 +172,7 @@ def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
     world.apply_settings()
     topic.retain_age = math.inf
     if not how.startswith("--"):
-        world.insist(lambda: kafka.alter_topic(world.address("kafka"), topic.name, dict([how.split("=")])))
+        world.insist(lambda: kafka_api.alter_topic(world.address("kafka"), topic.name, dict([how.split("=")])))
         world.meet("kafka", topic.name)
     world.note_dead_letters(topic)
     topic.keep(how != "--keep=0")

@@ -3,7 +3,7 @@ import contextlib
 import math
 import time
 
-from clients import Batch, Refused, http, kafka
+from clients import Batch, Refused, http_api, kafka_api
 from oracle import CONFIRMED, ROLLED_BACK, UNDECIDED, Message, Topic
 from steps import NODE, Choice, Hint, step
 from world import MISSING, World
@@ -48,9 +48,9 @@ def send(world: World, topic: Topic, via: str, node: int, batch: Batch) -> None:
     if via == "native":
         world.native(node).publish(batch)
     elif via == "http":
-        http.publish(world.address("http", node), batch)
+        http_api.publish(world.address("http", node), batch)
     elif via == "kafka":
-        kafka.publish(world.address("kafka", node), batch)
+        kafka_api.publish(world.address("kafka", node), batch)
     else:
         with contextlib.closing(world.connect(node)) as connection:
             connection.publish(batch, bool(topic.kind))

@@ -1,0 +1,115 @@
+#!/usr/bin/python3
+"""The oracle owes what the manual promises, and excuses only what the test has asked for."""
+import sys
+import unittest
+from typing import Any
+
+sys.dont_write_bytecode = True
+from oracle import CONFIRMED, QUEUE, ROLLED_BACK, UNCONFIRMED, UNDECIDED, Finding, Group, Message, Oracle, Topic  # noqa: E402
+from queue_settings import Policy, effective  # noqa: E402
+
+
+class Case(unittest.TestCase):
+    def setUp(self) -> None:
+        self.oracle = Oracle()
+        self.sent = 0
+
+    def topic(self, *groups: str) -> Topic:
+        return self.oracle.topics.setdefault("orders", Topic("orders", groups={each: Group() for each in groups}))
+
+    def queue(self, name: str, arguments: dict[str, Any]) -> Topic:
+        return self.oracle.topics.setdefault(name, Topic(name, kind="classic", arguments=arguments, groups={QUEUE: Group()}))
+
+    def publish(self, topic: Topic, count: int, state: str = CONFIRMED, **more: Any) -> None:
+        for _ in range(count):
+            self.sent += 1
+            topic.add(Message(self.sent, 0, state=state, **more))
+
+    def owed(self, group: str, now: float = 0) -> list[int]:
+        self.oracle.apply_settings(now)
+        return [debt.message.number for where, debt in self.oracle.debts() if where == group and debt.is_open()]
+
+
+class Groups(Case):
+    def test_a_confirmed_message_is_owed_until_it_is_acknowledged(self) -> None:
+        topic = self.topic("a", "b")
+        self.publish(topic, 3)
+        self.publish(topic, 1, UNCONFIRMED)
+        topic.settle("a", {1}, "ack", True)
+        topic.settle("a", {2}, "reject", True)
+        self.assertEqual((self.owed("orders/a"), self.owed("orders/b")), ([2, 3], [1, 2, 3]))
+
+    def test_a_new_group_is_owed_what_is_unsettled_or_was_only_filtered(self) -> None:
+        topic = self.topic("a")
+        topic.groups["a"].tag = "red"
+        self.publish(topic, 2, tag="red")
+        self.publish(topic, 1, tag="blue")
+        topic.deliver("a", {1})
+        topic.settle("a", {1}, "ack", True)
+        self.assertEqual(self.owed("orders/a"), [2])
+        topic.create_group("new")
+        self.assertEqual(self.owed("orders/new"), [2, 3])
+
+    def test_a_seek_back_undoes_a_seek_but_not_a_purge(self) -> None:
+        topic = self.topic("a")
+        self.publish(topic, 1)
+        topic.purge("a")
+        self.publish(topic, 1)
+        topic.seek_to_end("a")
+        self.assertEqual(self.owed("orders/a"), [])
+        topic.seek_to_start("a")
+        self.assertEqual(self.owed("orders/a"), [2])
+        topic.undo_purge("a")
+        self.assertEqual(self.owed("orders/a"), [1, 2])
+
+    def test_retention_excuses_only_what_is_old_enough(self) -> None:
+        topic = self.topic("a")
+        topic.retain_age = 5
+        self.publish(topic, 1)
+        self.assertEqual((self.owed("orders/a", 4), self.owed("orders/a", 5)), ([1], []))
+
+    def test_a_topic_that_vanishes_still_owes(self) -> None:
+        self.publish(self.topic("a"), 1)
+        self.oracle.forget("orders")
+        self.assertEqual(self.owed("orders/a"), [1])
+
+    def test_wrong_deliveries_are_findings(self) -> None:
+        topic = self.topic("a")
+        for state in CONFIRMED, CONFIRMED, UNDECIDED, ROLLED_BACK:
+            self.publish(topic, 1, state)
+        topic.settle("a", {1}, "ack", True)
+        for number, kind in (1, "repeated"), (3, "uncommitted"), (4, "uncommitted"):
+            with self.assertRaisesRegex(Finding, kind):
+                topic.deliver("a", {number})
+        topic.check_order("a", [(2, True), (1, False)])
+        with self.assertRaisesRegex(Finding, "disordered"):
+            topic.check_order("a", [(2, True), (1, True)])
+
+
+class Queues(Case):
+    def test_a_limit_excuses_the_oldest_that_no_consumer_holds(self) -> None:
+        queue = self.queue("jobs", {"max-length": 2})
+        self.publish(queue, 5)
+        queue.hold(QUEUE, [1, 5], True)
+        self.assertEqual(self.owed("jobs/queue"), [1, 3, 4, 5])
+
+    def test_a_refusing_limit_excuses_nothing(self) -> None:
+        self.publish(self.queue("jobs", {"max-length": 1, "overflow": "reject-publish"}), 2)
+        self.assertEqual(self.owed("jobs/queue"), [1, 2])
+
+    def test_a_dead_letter_exchange_passes_the_debt_on(self) -> None:
+        target = self.queue("failed", {})
+        self.publish(self.queue("jobs", {"message-ttl": 1000, "dead-letter-routing-key": "failed"}), 1)
+        self.assertEqual(self.owed("failed/queue", 2), [1])
+        target.settle(QUEUE, {1}, "ack", True)
+        self.assertEqual(self.owed("jobs/queue", 2), [])
+
+    def test_a_queue_takes_the_best_policy_that_suits_its_type(self) -> None:
+        policies = {"mirror": Policy(".*", {"ha-mode": "all"}, 1), "short": Policy(r"\Ajobs\z", {"max-length": 2}, 0)}
+        self.assertEqual(effective("jobs", "quorum", {"max-length": 8}, policies), {"max-length": 2})
+        self.assertEqual(effective("jobs", "classic", {}, policies), {"ha-mode": "all"})
+        self.assertEqual(effective("jobs.failed", "quorum", {}, policies), {})
+
+
+if __name__ == "__main__":
+    unittest.main()
