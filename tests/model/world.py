@@ -88,7 +88,7 @@ class World:
         """Through RabbitMQ's management API."""
         login = http_api.GUEST if self.rabbitmq else {}
         http_api.request(self.address("http"), method, f"/api/{kind}/{self.rabbitmq.vhost if self.rabbitmq else '%2F'}/{name}",
-                     "" if body is None else json.dumps(body), {"Content-Type": "application/json", **login})
+                         "" if body is None else json.dumps(body), {"Content-Type": "application/json", **login})
 
     # ---- Requests whose outcome the oracle must know
 

@@ -1,5 +1,6 @@
 """Kafka's protocol, through librdkafka and kafka-python."""
 import contextlib
+import functools
 import time
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -9,8 +10,9 @@ import kafka  # type: ignore[import]
 from confluent_kafka.admin import AdminClient, ConfigResource  # type: ignore[import]
 
 from clients import TIMEOUT, Batch, Reading, Refused, deadline
+from oracle import Message
 
-QUIET = {"log_level": 0}
+QUIET: dict[str, Any] = {"log_level": 0}
 
 
 @contextlib.contextmanager
@@ -24,11 +26,16 @@ def guarded() -> Iterator[None]:
 def publish(address: str, batch: Batch) -> None:
     producer = confluent_kafka.Producer({"bootstrap.servers": address, "enable.idempotence": not batch.defaults,
                                          "message.timeout.ms": TIMEOUT * 1000, **QUIET})
+
+    def report(message: Message, error: object, _: object) -> None:
+        if not error:
+            batch.confirm(message)
+
     with guarded():
         producer.list_topics(batch.topic, timeout=TIMEOUT)  # librdkafka would otherwise wait up to a second before it asks
         for message in batch.messages:
             producer.produce(batch.topic, batch.body(message), batch.key or None, headers=batch.headers(),
-                             on_delivery=lambda error, _, message=message: error or batch.confirm(message))
+                             on_delivery=functools.partial(report, message))
         producer.flush(TIMEOUT + 1)
 
 
