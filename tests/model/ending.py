@@ -1,4 +1,5 @@
 """The end of a run: every group is drained, and whatever is still owed then is lost."""
+import math
 import time
 
 from clients import Reading, Refused
@@ -77,7 +78,7 @@ def drain(world: World) -> set[int]:
         world.check_processes()
         if time.monotonic() > silent_since + SILENCE_MAX:
             raise Finding("lost", "; ".join(f"{where} never got the messages {numbers}" for where, numbers in lost.items()))
-        time.sleep(0.2)
+        time.sleep(min(1, 0.1 + (time.monotonic() - silent_since) / 2))
 
 
 def add_latecomers(world: World, name: str, wanted: bool) -> None:
@@ -114,9 +115,12 @@ def check_trash(world: World) -> None:
     discarded = {debt.message.number: (where, debt.excuses) for where, debt in world.oracle.debts()
                  if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, DELETED, "dead"}}
     sources = list(world.oracle.topics.values())
-    for stream in [{each.number for each in topic.messages} for topic in sources if topic.kind == "stream"]:
-        if stream & world.seen:  # pika rejects what it has not shown when it closes, which a stream takes for an ack
-            discarded = {number: each for number, each in discarded.items() if number not in stream}
+    for stream in [each for each in sources if each.kind == "stream"]:
+        # When pika closes, it rejects what it has not shown, which a stream takes for an ack. What expires stays in the stream.
+        is_read = any(each.number in world.seen for each in stream.messages)
+        for message in stream.messages:
+            if is_read or message.expires_at < math.inf:
+                discarded.pop(message.number, None)
     if not discarded or any(each.is_exclusive for each in sources):
         return
     world.command("topic", "create", RESCUE, refusals=())

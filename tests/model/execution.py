@@ -12,7 +12,7 @@ from pathlib import Path
 import features
 from clients import http_api
 from ending import finish
-from oracle import CONFIRMED, OVERFLOW, RETENTION, Finding
+from oracle import CONFIRMED, OVERFLOW, RETENTION, UNUSED, Finding
 from planner import Plan
 from steps import KINDS, Step
 from steps.backing_up import remember
@@ -88,11 +88,12 @@ def play(world: World, plan: Plan) -> set[int]:
 
 
 def unseen(world: World) -> set[int]:
-    """The confirmed messages that no client got, without those that docs/migrating.md lets the brokers drop differently:
-    the head of a queue with priorities, and a stream's old messages, which RabbitMQ removes in segments of 500 MB."""
+    """The confirmed messages that no client got, without those that the brokers may drop differently: the head of a queue
+    with priorities; a stream's old messages, which RabbitMQ removes in segments; and those of a queue that expires, which
+    RabbitMQ notices some seconds late."""
     has_priorities = any("max-priority" in each.arguments for each in world.oracle.topics.values())
     return {debt.message.number for _, debt in world.oracle.debts()
-            if debt.message.state == CONFIRMED and not debt.excuses & {RETENTION, *[OVERFLOW] * has_priorities}} - world.seen
+            if debt.message.state == CONFIRMED and not debt.excuses & {RETENTION, UNUSED, *[OVERFLOW] * has_priorities}} - world.seen
 
 
 @dataclasses.dataclass

@@ -13,6 +13,7 @@ QUEUE = "queue"  # the group of an AMQP queue
 OVERHEAD = 1024  # bytes that retention may count beside a body
 UNCONFIRMED, CONFIRMED, UNDECIDED, ROLLED_BACK = "unconfirmed", "confirmed", "undecided", "rolled back"
 ACKED, DELETED, EXPIRED, OVERFLOW, RETENTION, FILTER = "acked", "deleted", "expired", "overflow", "retention", "filter"
+UNUSED = "unused"  # beside DELETED, for a queue that has expired
 
 
 class Finding(Exception):
@@ -86,7 +87,7 @@ class Topic:
     ever_dead: set[int] = dataclasses.field(default_factory=set)
     has_outsiders: bool = False  # groups that are owed nothing, since they started at the end
     broadcast: str = ""  # the group of the running instance
-    may_be_missing: bool = False  # a policy lets the queue expire
+    may_be_missing: bool = False  # a policy lets the queue expire, or it is being deleted
 
     def everybody(self) -> list[Group]:
         return [*self.groups.values(), self.unread, self.kept]
@@ -244,7 +245,7 @@ class Oracle:
         for group in topic.everybody():
             later = sum(each.size + OVERHEAD for each in topic.messages)
             for debt in group.debts.values():
-                if debt.message.sent_at + age <= now:
+                if debt.message.sent_at + age <= now or topic.kind == "stream" and debt.message.expires_at <= now:
                     debt.excuses.add(RETENTION)
             for message in topic.messages:
                 if later >= room:
@@ -253,6 +254,7 @@ class Oracle:
             if "expires" in settings:
                 topic.may_be_missing, topic.keeps = True, False
                 group.excuse(DELETED)
+                group.excuse(UNUSED)
 
     def apply_arguments(self, topic: Topic, settings: Settings, now: float) -> None:
         queue = topic.groups[QUEUE]

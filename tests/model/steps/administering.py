@@ -84,17 +84,19 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
     world.stop_clients(topic)
     if topic.name not in world.oracle.topics:
         return
+    may_have_expired, topic.may_be_missing = topic.may_be_missing, True  # a request that timed out may still delete it
     if topic.kind:
         on_channel(world, topic, "queue_delete")
     else:
         world.command("topic", "delete", topic.name, "--yes")
     world.apply_settings()
-    if undo and not topic.is_exclusive and not topic.may_be_missing:
+    if undo and not topic.is_exclusive and not may_have_expired:
         newest: list[str] = []
         world.insist(lambda: newest.extend(each["item"] for each in world.native().call("trash", "list")
                                            if each["topic"] == topic.name and each["item"] not in world.known_trash
                                            and each["item"].startswith("topic-")))
         if newest and world.command("trash", "restore", topic.name, "--item", newest[-1], refusals=["not_found"]):
+            topic.may_be_missing = False
             world.oracle.disturb()
             return
         world.oracle.forget(topic.name)
