@@ -19,7 +19,9 @@ class Member:
         self.revoked: list[int] = []
         self.read: list[tuple[int, int]] = []  # partition and offset
         self.errors: list[Any] = []
-        self.client.subscribe([topic], on_revoke=lambda _, parts: self.revoked.extend(each.partition for each in parts))
+        self.assignments: list[int] = []  # the number of partitions in each
+        self.client.subscribe([topic], on_assign=lambda _, parts: self.assignments.append(len(parts)),
+                              on_revoke=lambda _, parts: self.revoked.extend(each.partition for each in parts))
 
     def __enter__(self) -> "Member":
         return self

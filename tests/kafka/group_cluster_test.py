@@ -125,9 +125,10 @@ def a_partition_without_a_leader_keeps_its_position(cluster: Cluster) -> None:
     leader = cluster.leader("lone")
     cluster.kill(leader)
     with Member(cluster.kafka, "patient", "lone") as member, Member(cluster.kafka, "new", "lone") as new:
+        until("both join while it has no leader", lambda: member.poll().assignments and new.poll().assignments)
+        cluster.start(leader)
         await_shares(1, member)
         await_shares(1, new)
-        cluster.start(leader)
         must("it continues at its commit", until("it reads", lambda: member.poll().read)[0] == (0, 6), member.read)
         until("the partition gets the new group", lambda: len(cluster.objects("group", "list", "lone")) == 2)
 
