@@ -3,7 +3,6 @@
 import contextlib
 import json
 import urllib.request
-from pathlib import Path
 from typing import Any
 
 import pika  # type: ignore[import]
@@ -123,7 +122,7 @@ def the_group_of_a_queue_stays_with_amqp(node: Node) -> None:
         until("another topic has such a group", lambda: try_commit(client, "no-queue", [0], 0))
         client.subscribe(["jobs"])
         must("a member gets an error", next_event(client).error() is not None)
-    must("the log says why", "use another group.id" in Path(node.log.name).read_text())
+    must("the log says why", "use another group.id" in node.log.read_text())
     must("the queue delivers", channel.basic_get("jobs", auto_ack=True)[2] == b"first")
 
     def kind() -> str:

@@ -170,7 +170,7 @@ def abandoned_messages_block_a_publisher_only_for_a_while(node: Node) -> None:
         channel.basic_publish("", "q2", MESSAGE)
         until("it was told", lambda: connection.process_data_events(0.05) or heard == ["low on memory", "unblocked"])
         must("a native publisher uses up no attempts meanwhile", native.wait(PATIENCE) == 0)
-        must("there is an alarm", "ALARM memory-full" in pathlib.Path(node.log.name).read_text())
+        must("there is an alarm", "ALARM memory-full" in node.log.read_text())
         try:
             stalled[0].next_method()
         except bare_amqp.Refused as why:

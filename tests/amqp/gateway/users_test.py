@@ -72,7 +72,7 @@ def grants_bound_every_way_to_a_queue(node: Node, shop: Any, owner: Any) -> None
     with connect(node.amqp, "probe", token_of(node, "probe")) as probe:  # neither needs a grant
         probe.channel().exchange_declare("bank", "fanout")
     must("nothing has reached the other queue", bodies_of(owner, "bank") == [])
-    must("the access log has the changes", "amqp exchange declare shop.events" in pathlib.Path(node.log.name).read_text())
+    must("the access log has the changes", "amqp exchange declare shop.events" in node.log.read_text())
 
 
 def a_native_producer_names_only_its_own_user(node: Node, owner: Any, token: str) -> None:
