@@ -3,7 +3,7 @@ import math
 import time
 
 from clients import Reading, Refused
-from oracle import ACKED, CONFIRMED, DELETED, QUEUE, Finding, Group, Topic
+from oracle import ACKED, CONFIRMED, DEAD, DELETED, QUEUE, Finding, Group, Topic
 from steps.backing_up import restore
 from steps.consuming import protocol_for, read
 from steps.declaring import set_group
@@ -66,7 +66,7 @@ def drain(world: World) -> set[int]:
         for topic in world.oracle.topics.values():
             for name, group in topic.groups.items():
                 dead = world.dead_letters(topic, name)
-                group.excuse("dead", dead)
+                group.excuse(DEAD, dead)
                 world.seen |= dead
         world.apply_settings()
         lost: dict[str, list[int]] = {}
@@ -97,23 +97,20 @@ def check_audit(world: World) -> None:
             continue
         counts = {"confirmed": (sum(each["confirmed"] for each in partitions),
                                 sum(each.state == CONFIRMED for each in topic.messages))}
-        for name, group in topic.groups.items() if not world.was_restored and not group_was_reset(topic) else ():
+        for name, group in topic.groups.items() if not world.was_restored else ():
             counts[f"settled by {name}"] = (
                 sum(each["acked"] + each["skipped"] + each["dropped_unread"] + each["dead"] + each["purged"]
-                    for partition in partitions for each in partition["groups"] if each["group"] == name), len(group.acked))
+                    for partition in partitions for each in partition["groups"] if each["group"] == name),
+                len(group.acked & {each.number for each in topic.messages if not each.may_repeat}))
         for what, (counted, known) in counts.items():
             if counted < known:
                 raise Finding("miscounted", f"the audit has {counted} messages of {topic.name} as {what}; clients know {known}")
 
 
-def group_was_reset(topic: Topic) -> bool:
-    return any(each.is_jumbled for each in topic.groups.values())
-
-
 def check_trash(world: World) -> None:
     """Guarantee 5: what was discarded, but not deleted with its group or topic, can be restored."""
     discarded = {debt.message.number: (where, debt.excuses) for where, debt in world.oracle.debts()
-                 if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, DELETED, "dead"}}
+                 if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, DEAD, DELETED}}
     sources = list(world.oracle.topics.values())
     for stream in [each for each in sources if each.kind == "stream"]:
         # When pika closes, it rejects what it has not shown, which a stream takes for an ack. What expires stays in the stream.

@@ -42,10 +42,10 @@ def take(world: World, step: Step) -> None:
             return
         arguments["topic"] = world.oracle.topics[name]
     world.apply_settings()
-    if kind.action(world, **arguments) is not False:
-        used = kind.features[:1] + [feature for parameter, value in step.arguments.items() if parameter in kind.choices
-                                    for feature in kind.choices[parameter].features_used_by(value)]
-        for feature in used:
+    if (unused := kind.action(world, **arguments)) is not False and not kind.assists:
+        used = {*kind.features[:1], *(feature for parameter, value in step.arguments.items() if parameter in kind.choices
+                                      for feature in kind.choices[parameter].features_used_by(value))}
+        for feature in used - (unused if isinstance(unused, set) else set()):
             world.meet(feature, *([name] if name else world.oracle.topics))
     world.check_processes()
     world.check_owner()
@@ -92,8 +92,9 @@ def unseen(world: World) -> set[int]:
     with priorities; a stream's old messages, which RabbitMQ removes in segments; and those of a queue that expires, which
     RabbitMQ notices some seconds late."""
     has_priorities = any("max-priority" in each.arguments for each in world.oracle.topics.values())
+    exempt = {RETENTION, UNUSED, *[OVERFLOW] * has_priorities}
     return {debt.message.number for _, debt in world.oracle.debts()
-            if debt.message.state == CONFIRMED and not debt.excuses & {RETENTION, UNUSED, *[OVERFLOW] * has_priorities}} - world.seen
+            if debt.message.state == CONFIRMED and not debt.excuses & exempt} - world.seen
 
 
 @dataclasses.dataclass
@@ -135,7 +136,7 @@ def simpler(plan: Plan) -> Iterator[Plan]:
     if plan.nodes > 1:
         yield dataclasses.replace(plan, nodes=1)
     for index, step in enumerate(plan.steps):
-        parameters = inspect.signature(KINDS[step.name].action).parameters
+        parameters = KINDS[step.name].parameters
         for name in [each for each in step.arguments if parameters[each].default is not inspect.Parameter.empty]:
             plainer = Step(step.name, {key: value for key, value in plan.steps[index].arguments.items() if key != name})
             yield dataclasses.replace(plan, steps=[*plan.steps[:index], plainer, *plan.steps[index + 1:]])

@@ -15,15 +15,18 @@ ALL = PROTOCOLS + HABITS + PROPERTIES + OF_QUEUES + OPERATIONS + FAULTS
 # Not features, but a run's shape: it has a topic instead of queues; it has a further group.
 SHAPES = {"topics", "groups"}
 
+# On a stream, these need a further group.
+OF_GROUPS = {"seek", "purge", "filters", "group_settings", "redrive", "priorities", "trash"}
+
 # RabbitMQ has these too.
 OF_AMQP = {"amqp", "hold", "reject", "disconnect", "expiry", "priorities", "limits", "large", "purge", "delete", *OF_QUEUES}
 
 # A queue has one type, and a stream has `keep` by itself.
-# An exclusive one has no topic for other protocols and commands, and ends with its connection.
+# An exclusive one normally has no topic for other protocols and commands.
 APART = {
     "quorum": {"streams", "exclusive"},
-    "streams": {"exclusive", "dead_letter_exchanges", "keep"},
-    "exclusive": set(ALL) - (OF_AMQP - {"disconnect"}) - set(FAULTS) - {"backup", "takeover"},
+    "streams": {"exclusive", "keep"},
+    "exclusive": set(ALL) - OF_AMQP - set(FAULTS) - {"backup", "takeover"},
 }
 
 # A feature that brings others, of which one is enough.

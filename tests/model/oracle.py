@@ -13,6 +13,8 @@ QUEUE = "queue"  # the group of an AMQP queue
 OVERHEAD = 1024  # bytes that retention may count beside a body
 UNCONFIRMED, CONFIRMED, UNDECIDED, ROLLED_BACK = "unconfirmed", "confirmed", "undecided", "rolled back"
 ACKED, DELETED, EXPIRED, OVERFLOW, RETENTION, FILTER = "acked", "deleted", "expired", "overflow", "retention", "filter"
+DEAD = "dead"
+LASTING = 60  # seconds; a longer time to live outlasts a run
 UNUSED = "unused"  # beside DELETED, for a queue that has expired
 
 
@@ -57,6 +59,7 @@ class Group:
     ordered: bool = False
     last_of_lane: dict[str, int] = dataclasses.field(default_factory=dict)
     acked: set[int] = dataclasses.field(default_factory=set)  # with an answer
+    rejected: set[int] = dataclasses.field(default_factory=set)  # dead letters for certain, which no discard touches
     held: dict[int, bool] = dataclasses.field(default_factory=dict)  # and whether the lease certainly lasts
     # Only for a queue:
     left: set[int] = dataclasses.field(default_factory=set)  # what no longer counts against its limit
@@ -68,7 +71,8 @@ class Group:
 
     def excuse(self, why: str, numbers: Iterable[int] | None = None) -> None:
         for number in self.debts if numbers is None else self.debts.keys() & numbers:
-            self.debts[number].excuses.add(why)
+            if number not in self.rejected or why in (ACKED, DEAD, DELETED):
+                self.debts[number].excuses.add(why)
 
 
 @dataclasses.dataclass
@@ -88,6 +92,10 @@ class Topic:
     has_outsiders: bool = False  # groups that are owed nothing, since they started at the end
     broadcast: str = ""  # the group of the running instance
     may_be_missing: bool = False  # a policy lets the queue expire, or it is being deleted
+    used_at: float = 0  # at the earliest; for `expires`
+
+    def may_be_in_memory(self) -> bool:
+        return self.is_exclusive and "dead-letter-exchange" not in self.arguments
 
     def everybody(self) -> list[Group]:
         return [*self.groups.values(), self.unread, self.kept]
@@ -102,7 +110,8 @@ class Topic:
         """consuming.md, "Where a new group starts". `ever_dead` must be up to date."""
         numbers = {number for group in self.everybody() for number, debt in group.debts.items()
                    if not debt.may_be_gone and all(each.startswith("seek") for each in debt.excuses)}
-        return [each for each in self.messages if each.number in numbers - self.ever_dead and each.expires_at == math.inf]
+        numbers -= self.ever_dead
+        return [each for each in self.messages if each.number in numbers and each.expires_at > each.sent_at + LASTING]
 
     def create_group(self, name: str) -> None:
         self.groups[name] = Group({each.number: Debt(each) for each in self.for_new_groups()})
@@ -124,6 +133,9 @@ class Topic:
         group.excuse(f"purge {self.name}/{name}", group.debts.keys() - {each for each, lasts in group.held.items() if lasts})
         self.unread.debts, self.kept.debts = {}, {}
 
+    def purged(self, name: str) -> bool:
+        return any(f"purge {self.name}/{name}" in debt.excuses for debt in self.groups[name].debts.values())
+
     def undo_purge(self, name: str) -> None:
         for debt in self.groups[name].debts.values():
             if debt.message.state != UNDECIDED:
@@ -140,7 +152,10 @@ class Topic:
             debt.excuses.discard(f"seek {self.name}/{name}")
             if not debt.may_be_gone and name != QUEUE:
                 debt.excuses -= {FILTER, ACKED} if number in stored else {FILTER}
-        self.replay()
+        group.acked.clear()
+        group.is_jumbled = True
+        for message in self.messages:
+            message.in_turn = False
 
     def replay(self) -> None:
         """Messages may come again from now on, and out of turn."""
@@ -189,10 +204,14 @@ class Topic:
             group.acked |= numbers if answered and all(leases) else set()
         elif outcome == "reject":
             group.dying |= numbers
-            if self.is_exclusive:
+            if self.may_be_in_memory():
                 group.excuse(DELETED, numbers)
-        elif not all(leases) or leases and len(group.debts.keys() - group.left) > len(leases):
+            elif answered and all(leases):
+                group.rejected |= numbers - group.protected
+        elif numbers:
             group.is_jumbled |= "max-priority" in self.arguments  # a requeued message is the oldest
+            for message in [] if group.ordered else self.messages:
+                message.in_turn &= message.number not in numbers
 
 
 class Oracle:
@@ -221,11 +240,15 @@ class Oracle:
                 group.held = dict.fromkeys(group.held, False)
                 group.last_of_lane.clear()
 
-    def copy(self, source: Topic, name: str, target: Group) -> None:
+    def copy(self, source: Topic, name: str, target: Group, is_complete: bool) -> None:
+        """Once `copy` has said that it is complete, nothing that happens to the source excuses the target."""
         source.unread.debts.clear()
         for number, debt in source.groups[name].debts.items():
             debt.may_be_gone = True
-            target.debts[number] = debt
+            target.debts.setdefault(number, debt)
+            if is_complete and debt.is_open():
+                target.debts[number] = Debt(debt.message, may_be_gone=True)
+                debt.excuses.add(ACKED)
 
     def apply_settings(self, now: float) -> None:
         """Gives the excuses that the present settings allow. Call it before and after every change."""
@@ -242,17 +265,18 @@ class Oracle:
     def apply_retention(self, topic: Topic, settings: Settings, now: float) -> None:
         age = min(topic.retain_age, age_in_seconds(settings["max-age"]) if "max-age" in settings else math.inf)
         room = settings.get("max-length-bytes", math.inf) if topic.kind == "stream" else math.inf
+        stored = topic.messages if topic.kind != "stream" else [each.message for each in topic.groups[QUEUE].debts.values()]
+        old = {each.number for each in stored if topic.kind == "stream" and each.expires_at <= now}
+        later = sum(each.size + OVERHEAD for each in stored)
+        for message in stored:
+            old |= {message.number} if later >= room else set()
+            later -= (message.size + OVERHEAD) * (len(stored) == len(topic.messages))  # dead letters come in any order
         for group in topic.everybody():
-            later = sum(each.size + OVERHEAD for each in topic.messages)
-            for debt in group.debts.values():
-                if debt.message.sent_at + age <= now or topic.kind == "stream" and debt.message.expires_at <= now:
-                    debt.excuses.add(RETENTION)
-            for message in topic.messages:
-                if later >= room:
-                    group.excuse(RETENTION, {message.number})
-                later -= message.size + OVERHEAD
-            if "expires" in settings:
-                topic.may_be_missing, topic.keeps = True, False
+            group.excuse(RETENTION, old | {number for number, debt in group.debts.items() if debt.message.sent_at + age <= now})
+        topic.may_be_missing |= "expires" in settings
+        if len(topic.groups) == 1 and topic.used_at + settings.get("expires", math.inf) / 1000 <= now:
+            topic.keeps = False
+            for group in topic.everybody():
                 group.excuse(DELETED)
                 group.excuse(UNUSED)
 
@@ -260,12 +284,12 @@ class Oracle:
         queue = topic.groups[QUEUE]
         target = settings.get("dead-letter-routing-key")
         ttl = settings.get("message-ttl", math.inf) / 1000
-        for message in topic.messages:  # a dead letter leaves its expiry behind
-            message.expires_at = min(message.expires_at, message.sent_at + ttl)
-            queue.expires_at[message.number] = message.expires_at
-        for number, debt in queue.debts.items():
+        for message in topic.messages:  # a policy's time to live applies to later messages
+            if message.number not in queue.expires_at:
+                queue.expires_at[message.number] = message.expires_at = min(message.expires_at, message.sent_at + ttl)
+        for number, debt in queue.debts.items() if queue.is_jumbled else ():  # dead letters and restored ones arrive anew
             queue.expires_at[number] = min(queue.expires_at.get(number, math.inf), debt.message.sent_at + ttl)
-        if target and not topic.is_exclusive:
+        if target and not topic.may_be_in_memory():
             queue.protected |= queue.debts.keys()
         expired = {number for number, at in queue.expires_at.items() if at <= now}
         for why, numbers in (EXPIRED, expired), (OVERFLOW, set(overflowing(queue, settings))):
@@ -289,9 +313,10 @@ class Oracle:
 def overflowing(queue: Group, settings: Settings) -> Iterator[int]:
     """The messages that `drop-head` may have dropped: those behind which the waiting ones fill the limit."""
     count, size = settings.get("max-length", math.inf), settings.get("max-length-bytes", math.inf)
-    if settings.get("overflow") == "reject-publish" or count == size == math.inf:
+    absent = set() if queue.is_jumbled else queue.left | queue.rejected
+    messages = [debt.message for number, debt in reversed(queue.debts.items()) if number not in absent]
+    if settings.get("overflow") == "reject-publish" or len(messages) <= count and sum(each.size for each in messages) <= size:
         return
-    messages = [debt.message for number, debt in reversed(queue.debts.items()) if number not in queue.left]
     for message in sorted(messages, key=lambda each: each.state != UNCONFIRMED):  # those may be stored late
         if message.number not in queue.held:
             count, size = count - 1, size - message.size

@@ -1,7 +1,6 @@
 """Draws a run from a seed, with a state machine of Hypothesis. It needs no broker, so a seed always gives the same plan."""
 import contextlib
 import dataclasses
-import inspect
 import random
 from typing import Any
 
@@ -59,13 +58,15 @@ def choose_features(chance: random.Random, required: set[str], excluded: set[str
     add_some(features.PROPERTIES, 1, 2)
     add_some(features.OPERATIONS, 0, 1, 2)
     add_some(features.FAULTS, 0, 0, 0, 0, 1)
-    if chance.random() < 0.4 and allowed - features.OF_AMQP:
+    if {"exclusive", "move"} <= chosen:  # only a stored queue can move
+        chosen.add("dead_letter_exchanges")
+    if "streams" in required and required & features.OF_GROUPS or chance.random() < 0.4 and allowed - features.OF_AMQP:
         chosen.add("groups")
     return chosen if "queues" in chosen else chosen | {"topics"}
 
 
 class Planner(stateful.RuleBasedStateMachine):
-    """Its state is what the plan has created and done so far. `add_rules` gives it a rule for each kind of step."""
+    """Its state is what the plan has created and done so far. `planner_for` adds a rule for each kind of step."""
 
     def __init__(self, nodes: int, chosen: set[str], length: int) -> None:
         super().__init__()
@@ -75,16 +76,15 @@ class Planner(stateful.RuleBasedStateMachine):
         self.uncreated = ["orders"] if "topics" in chosen else QUEUES[:1 + bool(chosen & {"policies", "dead_letter_exchanges"})]
 
     def can_take(self, kind: Kind) -> bool:
-        if "name" in inspect.signature(kind.action).parameters:
+        if "name" in kind.parameters:
             is_possible = bool(self.uncreated)
         else:
             is_possible = bool(self.created) or kind.features == ["policies"]
         taken = [each.name for each in self.plan.steps]
-        return (is_possible and self.plan.features.issuperset(kind.features) and set(kind.after) <= set(taken)
-                and taken.count(kind.action.__name__) < kind.most)
+        return is_possible and set(kind.after) <= set(taken) and taken.count(kind.action.__name__) < kind.most
 
     def take(self, name: str, data: Any) -> None:
-        parameters = inspect.signature(KINDS[name].action).parameters
+        parameters = KINDS[name].parameters
         arguments = {}
         if "name" in parameters:
             arguments["name"] = self.uncreated.pop(0)
@@ -99,7 +99,7 @@ class Planner(stateful.RuleBasedStateMachine):
     def teardown(self) -> None:
         """Hypothesis begins with short runs, and turns rules off at random."""
         names = [each.name for each in self.plan.steps]
-        used = {feature for name in names for feature in KINDS[name].features}
+        used = {feature for name in names if not KINDS[name].assists for feature in KINDS[name].features}
         with_steps = self.plan.features & {kind.features[0] for kind in KINDS.values()
                                            if kind.features and self.plan.features.issuperset(kind.features)}
         if len(names) >= self.length and names.count("publish") >= 2 and with_steps <= used and not self.uncreated:
@@ -113,7 +113,7 @@ class Planned(BaseException):
         self.plan = plan
 
 
-def add_rules() -> None:
+def planner_for(chosen: set[str]) -> type[Planner]:
     """A rule has no weight, so a step gets as many rules as it weighs."""
     def rule_for(name: str, kind: Kind) -> Any:
         def rule(self: Planner, data: Any) -> None:
@@ -121,12 +121,8 @@ def add_rules() -> None:
         rule.__name__ = name
         return stateful.precondition(lambda self: self.can_take(kind))(stateful.rule(data=strategies.data())(rule))
 
-    for name, kind in KINDS.items():
-        for number in range(kind.weight):
-            setattr(Planner, f"{name}_{number}", rule_for(name, kind))
-
-
-add_rules()
+    return type("Planner", (Planner,), {f"{name}_{number}": rule_for(name, kind) for name, kind in KINDS.items()
+                                        if chosen.issuperset(kind.features) for number in range(kind.weight)})
 
 
 def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
@@ -136,13 +132,14 @@ def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
     share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else 0.05
     nodes = 3 if chance.random() < share else 1
     shortest = chance.choice(LENGTHS[nodes])
+    planner = planner_for(chosen)
     for attempt in range(100):
         length = shortest + 2 * attempt  # until there is room for all features
         settings = hypothesis.settings(max_examples=25, stateful_step_count=length, phases=[hypothesis.Phase.generate],
                                        database=None, deadline=None, suppress_health_check=hypothesis.HealthCheck.all())
         try:
             with contextlib.suppress(hypothesis.errors.Unsatisfiable):
-                stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: Planner(nodes, chosen, length)),
+                stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: planner(nodes, chosen, length)),
                                                    settings=settings)
         except Planned as planned:
             return planned.plan

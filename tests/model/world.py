@@ -51,6 +51,7 @@ class World:
         self.is_faulty = False
         self.is_wrecked = False  # all disks are lost, and nothing is restored yet
         self.was_restored = False
+        self.was_repeated = False  # the last request of `insist`
         self.history: list[tuple[float, Oracle]] = []  # after each step since the first backup
         self.backed_up = 0  # how much of `history` the archive has
         self.standbys: dict[str, Oracle] = {}  # by node, the most recent last
@@ -96,6 +97,7 @@ class World:
         """If it fails, all faults end, and it is repeated. @returns false if the answer is one of `refusals`"""
         deadline = 0.0
         while True:
+            self.was_repeated = bool(deadline)
             try:
                 request()
                 return True
@@ -132,6 +134,7 @@ class World:
             self.dead_letters(topic, group)
 
     def declare(self, queue: Topic) -> None:
+        queue.used_at = time.time()
         self.insist(lambda: self.over_amqp(queue, lambda connection: connection.declare(queue)), ())
         queue.may_be_missing = "expires" in self.oracle.settings(queue)
 
@@ -153,6 +156,8 @@ class World:
 
     def note_outcome(self, reading: Reading) -> None:
         topic = self.oracle.topics[reading.topic]
+        if reading.outcome == "reject":
+            self.apply_settings()  # a discard may have come first
         if reading.group in topic.groups:
             topic.settle(reading.group, reading.numbers(), reading.outcome, reading.answered)
 
@@ -168,6 +173,7 @@ class World:
                 continue
             news = dataclasses.replace(reading, deliveries=reading.deliveries[known:])
             self.note_deliveries(news, checks_order=False)
+            self.meet("hold", *[reading.topic] * bool(news.deliveries))
             self.oracle.topics[reading.topic].hold(reading.group, news.numbers(), not self.is_faulty)
 
     def release(self, holder: Holder, outcome: str) -> None:

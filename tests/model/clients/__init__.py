@@ -1,4 +1,4 @@
-"""The four protocols, through real clients. Each module has `publish` and `consume`, and those that can hold have a `Holder`."""
+"""The four protocols, through real clients. They fill a `Batch` or a `Reading` with what they see."""
 import contextlib
 import dataclasses
 import signal

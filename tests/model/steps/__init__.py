@@ -1,11 +1,13 @@
 """The steps of a run. A step works in any state, if need be by doing nothing, so that any step of a plan can be left out."""
 import dataclasses
-from collections.abc import Callable
+import functools
+import inspect
+from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
 from hypothesis import strategies
 
-Action = TypeVar("Action", bound=Callable[..., bool | None])
+Action = TypeVar("Action", bound=Callable[..., bool | set[str] | None])
 
 
 class Choice:
@@ -39,12 +41,17 @@ class Drawn(Hint):
 
 @dataclasses.dataclass
 class Kind:
-    action: Callable[..., bool | None]
+    action: Callable[..., bool | set[str] | None]
     features: list[str]  # a run needs all of them; the step uses the first
     weight: int
     after: list[str]  # the steps that must have come earlier
     most: int  # times in one plan
+    assists: bool  # it only prepares or ends another step, and does not count as a use of its feature
     choices: dict[str, Choice]
+
+    @functools.cached_property
+    def parameters(self) -> Mapping[str, inspect.Parameter]:
+        return inspect.signature(self.action).parameters
 
 
 @dataclasses.dataclass
@@ -59,11 +66,12 @@ class Step:
 KINDS: dict[str, Kind] = {}
 
 
-def step(*features: str, weight: int = 2, after: str = "", most: int = 100, **choices: Choice) -> Callable[[Action], Action]:
+def step(*features: str, weight: int = 2, after: str = "", most: int = 100, assists: bool = False,
+         **choices: Choice) -> Callable[[Action], Action]:
     """The function gets the world, and a value of each choice. A parameter `topic` gets one of the run's topics, and
-    `name` the name for a new one. It returns False if it had nothing to do."""
+    `name` the name for a new one. It returns False if it had no effect, or the set of its arguments' features that had none."""
     def register(action: Action) -> Action:
-        KINDS[action.__name__] = Kind(action, list(features), weight, after.split(), most, choices)
+        KINDS[action.__name__] = Kind(action, list(features), weight, after.split(), most, assists, choices)
         return action
     return register
 

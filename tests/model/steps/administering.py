@@ -12,11 +12,11 @@ def knows(topic: Topic, group: str) -> bool:
     return group in topic.groups and is_stored(topic, group)
 
 
-def on_channel(world: World, queue: Topic, method: str) -> None:
+def on_channel(world: World, queue: Topic, method: str) -> bool:
     def call(connection: amqp.Connection) -> None:
         with amqp.guarded(), connection.pika.channel() as channel:
             getattr(channel, method)(queue.name)
-    world.insist(lambda: world.over_amqp(queue, call), ["404"])
+    return world.insist(lambda: world.over_amqp(queue, call), ["404"])
 
 
 @step("seek", weight=4, after="publish", group=GROUP, to=Choice("earliest", "latest"))
@@ -26,7 +26,7 @@ def seek(world: World, topic: Topic, group: str = "billing", to: str = "earliest
     world.stop_clients(topic, group)
     is_done = world.command("group", "seek", topic.name, group, to, "--yes")
     world.note_dead_letters(topic)
-    if to == "latest":
+    if is_done and to == "latest":
         topic.seek_to_end(group)
     elif is_done:
         topic.seek_to_start(group)
@@ -37,12 +37,14 @@ def seek(world: World, topic: Topic, group: str = "billing", to: str = "earliest
 def purge(world: World, topic: Topic, group: str = "billing", all_groups: bool = False) -> bool:
     groups = list(topic.groups) if all_groups and not topic.is_exclusive else [group]
     if groups == [QUEUE] and topic.kind in ("classic", "quorum"):
-        on_channel(world, topic, "queue_purge")
+        is_done = on_channel(world, topic, "queue_purge")
     elif all_groups and not topic.is_exclusive or knows(topic, group):
-        world.command("topic", "purge", topic.name, "--yes", *["--group", group] * (not all_groups))
-        topic.unread.debts, topic.kept.debts = {}, {}
+        is_done = world.command("topic", "purge", topic.name, "--yes", *["--group", group] * (not all_groups))
     else:
+        is_done = False
+    if not is_done:
         return False
+    topic.unread.debts, topic.kept.debts = {}, {}
     world.apply_settings()
     for each in groups:
         topic.purge(each)
@@ -51,7 +53,7 @@ def purge(world: World, topic: Topic, group: str = "billing", all_groups: bool =
 
 @step("trash", "purge", weight=3, after="purge", group=GROUP)
 def undo_purge(world: World, topic: Topic, group: str = "billing") -> bool:
-    if not knows(topic, group):
+    if not knows(topic, group) or not topic.purged(group):
         return False
     world.stop_clients(topic, group)
     topic.replay()
@@ -66,7 +68,8 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
     if group == QUEUE or not knows(topic, group):
         return False
     world.stop_clients(topic, group)
-    world.command("group", "delete", topic.name, group, "--yes")
+    if not world.command("group", "delete", topic.name, group, "--yes") and not world.was_repeated:
+        return False
     world.apply_settings()
     if undo:
         topic.replay()
@@ -85,10 +88,9 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
     if topic.name not in world.oracle.topics:
         return
     may_have_expired, topic.may_be_missing = topic.may_be_missing, True  # a request that timed out may still delete it
-    if topic.kind:
-        on_channel(world, topic, "queue_delete")
-    else:
-        world.command("topic", "delete", topic.name, "--yes")
+    is_done = on_channel(world, topic, "queue_delete") if topic.kind else world.command("topic", "delete", topic.name, "--yes")
+    has_vanished = not is_done and not world.was_repeated
+    del world.history[world.backed_up:]  # a backup lacks what was deleted before it was read
     world.apply_settings()
     if undo and not topic.is_exclusive and not may_have_expired:
         newest: list[str] = []
@@ -100,6 +102,8 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
             world.oracle.disturb()
             return
         world.oracle.forget(topic.name)
+    elif has_vanished:
+        world.oracle.forget(topic.name)
     else:
         world.oracle.delete(topic.name)
     if not world.rabbitmq:
@@ -110,10 +114,10 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
 
 @step("redrive", weight=3, after="consume", group=GROUP)
 def redrive(world: World, topic: Topic, group: str = "billing") -> bool:
-    if not knows(topic, group):
+    if not knows(topic, group) or not world.dead_letters(topic, group):
         return False
-    world.note_dead_letters(topic)
     topic.replay()
+    topic.groups[group].rejected.clear()
     for debt in topic.groups[group].debts.values():
         debt.may_be_gone = True  # for the other groups: a redriven message is this one's alone
     topic.unread.debts = {}

@@ -27,7 +27,7 @@ def backup_words(world: World, new_base: bool) -> list[object]:
     return ["backup", "run", world.work / "archive", "--keep=1", *["--base-every=1s"] * new_base]
 
 
-@step("backup", weight=4, most=4, new_base=Choice(False, False, True))
+@step("backup", weight=4, most=4, assists=True, new_base=Choice(False, False, True))
 def back_up(world: World, new_base: bool = False) -> bool:
     """As a timer does it: also after a disaster, where it must not harm what the archive has."""
     if world.is_wrecked:
@@ -41,7 +41,8 @@ def back_up(world: World, new_base: bool = False) -> bool:
     return True
 
 
-@step("backup", after="publish", most=2, group=CONSUMER_GROUP, outcome=Choice("ack", reject=["reject"] * 3))
+@step("backup", after="publish", most=2, assists=True, group=CONSUMER_GROUP,
+      outcome=Choice("ack", reject=["reject"] * 3))
 def back_up_while_consuming(world: World, topic: Topic, group: str = "billing", outcome: str = "ack") -> bool:
     if group not in topic.groups or topic.kind == "stream" or world.is_faulty:
         return back_up(world)
@@ -55,8 +56,8 @@ def back_up_while_consuming(world: World, topic: Topic, group: str = "billing", 
     if backup.returncode != 0:
         return back_up(world)
     world.apply_settings()
-    topic.replay()  # the backup may lack the last acknowledgements
     remember(world)
+    world.history[-1][1].topics[topic.name].groups[group].rejected.clear()  # the backup may lack the last ones
     world.history = world.history[-1:]
     world.backed_up = 1
     return True
@@ -105,7 +106,7 @@ def start_from(world: World, oracle: Oracle, restored: list[str]) -> None:
             world.declare(queue)
 
 
-@step("backup", weight=1, after="publish back_up", most=1)
+@step("backup", weight=1, after="publish back_up", most=1, assists=True)
 def disaster(world: World) -> bool:
     """The nodes come back empty. Only backups run until the next restore, or the end."""
     if not world.backed_up:
@@ -134,7 +135,7 @@ def restore(world: World, steps_back: int = 0) -> bool:
     return True
 
 
-@step("takeover", weight=4, most=4, node=Choice(0, 1, 2))
+@step("takeover", weight=4, most=4, assists=True, node=Choice(0, 1, 2))
 def update_standby(world: World, node: int = 0) -> None:
     """Each machine of the second site has its own, so the others fall behind."""
     name = list(world.cluster.nodes)[node % len(world.cluster.nodes)]

@@ -55,13 +55,14 @@ def read(world: World, topic: Topic, via: str, node: int, reading: Reading) -> N
 
 @step(weight=4, after="publish", group=CONSUMER_GROUP, via=VIA, node=NODE, count=Choice(1, 3, 8, 100), outcome=OUTCOME)
 def consume(world: World, topic: Topic, group: str = "billing", via: str = "native", node: int = 0, count: int = 100,
-            outcome: str = "ack") -> bool:
+            outcome: str = "ack") -> bool | set[str]:
     """A new group is created by its consumer, where that is certain to reach every partition."""
     via = protocol_for(topic, group, via)
     if group not in topic.groups and (world.is_faulty or via == "kafka" or topic.kind) and not set_group(world, topic, group):
         return False
-    if outcome == "disconnect" and topic.kind and (via == "http" or topic.is_exclusive) or outcome == "reject" and via == "kafka":
-        outcome = "requeue"  # a queue's lease would outlast the run
+    unused = set()
+    if outcome == "disconnect" and topic.kind and via == "http" or outcome == "reject" and via == "kafka":
+        outcome, unused = "requeue", {outcome}  # a queue's lease would outlast the run, and Kafka has no rejection
     reading = Reading(topic.name, group, count, outcome)
     is_new = group not in topic.groups
     note_group(world, topic, group)
@@ -70,17 +71,20 @@ def consume(world: World, topic: Topic, group: str = "billing", via: str = "nati
         set_group(world, topic, group)
     world.note_deliveries(reading)
     world.note_outcome(reading)
+    if not reading.deliveries:
+        return False
     world.meet(via, topic.name)
-    return bool(reading.deliveries)
+    return unused
 
 
-@step("hold", weight=3, group=CONSUMER_GROUP, via=Hint("amqp", http=["http"]), node=NODE, count=Choice(1, 3, 8, 100))
+@step("hold", weight=3, group=CONSUMER_GROUP, via=Hint("amqp", http=["http"]), node=NODE,
+      count=Hint(1, 3, 8, 100, defaults=[0, 0]))
 def hold(world: World, topic: Topic, group: str = "billing", via: str = "amqp", node: int = 0, count: int = 100) -> bool:
-    """Over AMQP it stays subscribed, and reads only between steps."""
+    """Over AMQP it stays subscribed, and reads only between steps. A prefetch of 0, the default, is no limit."""
     if group == KAFKA_GROUP or group not in topic.groups and not set_group(world, topic, group):
         return False
     via = "amqp" if topic.kind else via
-    reading = Reading(topic.name, group, count, "ack")
+    reading = Reading(topic.name, group, count or 1000 * (via == "http" or topic.kind == "stream"), "ack")
     try:
         holder = open_holder(world, topic, via, node, reading, subscribes=True)
     except Refused:
@@ -89,17 +93,14 @@ def hold(world: World, topic: Topic, group: str = "billing", via: str = "amqp", 
     world.holders.append((holder, holder.connection.address if isinstance(holder, amqp.Holder) else ""))
     world.note_deliveries(reading)
     topic.hold(group, reading.numbers(), via == "amqp" and not world.is_faulty)
-    return True
+    return bool(reading.deliveries)
 
 
-@step("hold", weight=1, after="hold", outcome=OUTCOME)
-def release(world: World, outcome: str = "ack") -> bool:
+@step("hold", weight=1, after="hold", assists=True, outcome=OUTCOME)
+def release(world: World, outcome: str = "ack") -> None:
     """The oldest holder."""
     if world.holders:
-        holder, _ = world.holders[0]
-        is_owner = isinstance(holder, amqp.Holder) and holder.connection is world.owner
-        world.release(holder, "requeue" if is_owner and outcome == "disconnect" else outcome)
-    return False
+        world.release(world.holders[0][0], outcome)
 
 
 @step("defaults", weight=3, most=2, client=Choice("native", "librdkafka", "kafka-python"), count=Choice(1, 3))
@@ -116,13 +117,16 @@ def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -
     with contextlib.suppress(Refused):
         if client == "native":
             world.native().consume(reading, "--from=latest")
+            if reading.answered and not world.is_faulty:
+                topic.groups[reading.group] = Group()
             meanwhile()
             world.native().consume(reading, "--from=latest")
         else:
             clients = {"librdkafka": kafka_api.follow_with_librdkafka, "kafka-python": kafka_api.follow_with_kafka_python}
             clients[client](world.address("kafka"), reading, meanwhile)
     world.note_deliveries(reading)
-    return True
+    world.note_outcome(reading)
+    return bool(reading.deliveries)
 
 
 @step("broadcast", weight=3, most=2)
@@ -145,7 +149,7 @@ def broadcast(world: World, topic: Topic) -> bool:
     first = min((each.number for each in topic.messages if each.state in (UNDECIDED, UNCONFIRMED)), default=None)
     if first is not None:  # it starts at the first undecided message
         topic.unread.excuse(ACKED, {each.number for each in topic.messages if each.number >= first})
-    return True
+    return topic.broadcast in topic.groups
 
 
 MIRROR, MIRROR_GROUP = "mirror", "readers"
@@ -161,7 +165,9 @@ def copy(world: World, topic: Topic) -> bool:
         world.command("topic", "create", name, "--if-not-exists", "--partitions=2", refusals=())
         world.command("group", "set", name, MIRROR_GROUP, refusals=())
         world.oracle.topics[name] = Topic(name, 2, groups={MIRROR_GROUP: Group()})
+    is_complete = False
     with contextlib.suppress(Refused):
-        world.native().run("copy", topic.name, name, "--group", COPY_GROUP, timeout=1)
-    world.oracle.copy(topic, COPY_GROUP, world.oracle.topics[name].groups[MIRROR_GROUP])
-    return True
+        is_complete = world.native().run("copy", topic.name, name, "--group", COPY_GROUP, timeout=1).returncode == 0
+    world.apply_settings()
+    world.oracle.copy(topic, COPY_GROUP, world.oracle.topics[name].groups[MIRROR_GROUP], is_complete)
+    return bool(topic.groups[COPY_GROUP].debts)

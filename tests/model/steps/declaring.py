@@ -1,6 +1,7 @@
 """Steps that create topics, queues and groups, and change their settings."""
 import dataclasses
 import math
+import time
 from typing import Any
 
 from hypothesis import strategies
@@ -36,7 +37,7 @@ def create_topic(world: World, name: str, partitions: int = 1, single_replica: b
       ttl=Choice(0, 0, expiry=[1, 1, 3600]), priorities=Choice(False, priorities=[True] * 4),
       dead_letters=Choice(False, dead_letter_exchanges=[True] * 2))
 def declare_queue(world: World, name: str, kind: str = "classic", limit: int = 0, overflow: str = "", ttl: int = 0,
-                  priorities: bool = False, dead_letters: bool = False) -> None:
+                  priorities: bool = False, dead_letters: bool = False) -> set[str]:
     arguments: Settings = {"max-age": ttl and f"{ttl}s", "max-length-bytes": limit and BYTES} if kind == "stream" else {
         "max-length": limit, "overflow": overflow, "message-ttl": ttl * 1000,
         "max-priority": 9 * (priorities and kind != "quorum"), **(route_to(QUEUES[name == QUEUES[0]]) if dead_letters else {})}
@@ -45,6 +46,9 @@ def declare_queue(world: World, name: str, kind: str = "classic", limit: int = 0
                         arguments={key: value for key, value in arguments.items() if value}))
     if any(each.matches(name) for each in world.oracle.policies.values()):
         world.meet("policies", name)
+    if dead_letters and kind != "stream":
+        world.meet("dead_letter_exchanges", arguments["dead-letter-routing-key"])
+    return {"priorities", "dead_letter_exchanges"} if kind == "stream" else {"priorities"} if kind == "quorum" else set()
 
 
 def route_to(queue: str) -> Settings:
@@ -71,6 +75,9 @@ def definitions(features: set[str]) -> Any:
 
 
 def change_policy(world: World, policy: str, new: Policy | None) -> None:
+    for queue in world.oracle.topics.values():
+        if not queue.may_be_missing:
+            queue.used_at = time.time()  # `expires` counts from the change
     if new:
         body = {**dataclasses.asdict(new), "apply-to": "queues"}
         world.insist(lambda: world.manage("PUT", "policies", policy, body), ())
@@ -96,7 +103,7 @@ def set_policy(world: World, definition: Settings, policy: str = "a", pattern: s
     return False  # it has met only the queues that it matches
 
 
-@step("policies", weight=1, after="set_policy", policy=Choice("a", "b"))
+@step("policies", weight=1, after="set_policy", assists=True, policy=Choice("a", "b"))
 def delete_policy(world: World, policy: str = "a") -> bool:
     change_policy(world, policy, None)
     return False
@@ -135,18 +142,19 @@ def set_filter(world: World, topic: Topic, group: str = "billing", tag: str = ""
         return False
     world.apply_settings()
     topic.groups[group].tag = tag
-    return True
+    return bool(tag)
 
 
 @step("limits", "topics", group=GROUP, limit=Choice(2, 8, "none"),
       overflow=Choice("refuse", "dead-letter", "dead-letter", "refuse-and-dead-letter"))
 def limit_group(world: World, topic: Topic, group: str = "billing", limit: int | str = 2, overflow: str = "refuse") -> bool:
-    return set_group(world, topic, group, f"--max-length={limit}", f"--overflow={overflow}")
+    return set_group(world, topic, group, f"--max-length={limit}", f"--overflow={overflow}") and limit != "none"
 
 
-@step("priorities", "topics", group=GROUP, priorities=Choice(9, 9, 0))
+@step("priorities", weight=1, group=GROUP, priorities=Choice(9, 9, 0))
 def prioritize_group(world: World, topic: Topic, group: str = "billing", priorities: int = 9) -> bool:
-    return set_group(world, topic, group, f"--priorities={priorities}")
+    """A declared queue has its argument instead."""
+    return group != QUEUE and set_group(world, topic, group, f"--priorities={priorities}") and priorities > 0
 
 
 @step("group_settings", weight=3, group=GROUP,
@@ -176,7 +184,7 @@ def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
         world.meet("kafka", topic.name)
     world.note_dead_letters(topic)
     topic.keep(how != "--keep=0")
-    return True
+    return topic.keeps
 
 
 @step("retention", weight=4, age=Choice(1, 1, 0, 0, 3600))
@@ -184,7 +192,7 @@ def set_retention(world: World, topic: Topic, age: int = 1) -> bool:
     """A stream's is that of its arguments and policy."""
     if topic.kind == "stream":
         change_policy(world, "a", Policy(f"^{topic.name}$", {"max-age": f"{age}s" if age else "30D"}, 0))
-        return True
+        return age > 0
     if topic.is_exclusive or not world.command("topic", "set", topic.name, f"--retain-age={age}", *["--keep=0"] * (age > 0)):
         return False
     world.apply_settings()
@@ -192,4 +200,4 @@ def set_retention(world: World, topic: Topic, age: int = 1) -> bool:
     if age:
         topic.keep(False)
     world.has_timers = True
-    return True
+    return age > 0

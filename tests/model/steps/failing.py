@@ -47,11 +47,10 @@ def kill(world: World, topic: Topic, whom: str = "leader", how: str = "kill") ->
         world.heal()
 
 
-@step("kill", after="kill")
-def start_nodes(world: World) -> bool:
+@step("kill", after="kill", assists=True)
+def start_nodes(world: World) -> None:
     """Without waiting for them to catch up."""
     world.cluster.start()
-    return False
 
 
 @step("cut_off", most=2, whom=WHOM)
@@ -65,11 +64,10 @@ def cut_off(world: World, topic: Topic, whom: str = "leader") -> bool:
     return True
 
 
-@step("cut_off", weight=1, after="cut_off")
-def reconnect(world: World) -> bool:
+@step("cut_off", weight=1, after="cut_off", assists=True)
+def reconnect(world: World) -> None:
     for name in world.cluster.nodes:
         world.cluster.heal(name)
-    return False
 
 
 @step("move", weight=3)
@@ -116,11 +114,10 @@ def remove(world: World, topic: Topic, whom: str = "leader") -> bool:
     return True
 
 
-@step("zookeeper", most=2)
-def back_up_zookeeper(world: World) -> bool:
+@step("zookeeper", most=2, assists=True)
+def back_up_zookeeper(world: World) -> None:
     if is_cluster(world):
         world.cluster.zookeeper.back_up("backup")
-    return False
 
 
 @step("zookeeper", after="publish", most=2, rolled_back=Choice(True, True, False))

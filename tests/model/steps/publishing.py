@@ -4,7 +4,7 @@ import math
 import time
 
 from clients import Batch, Refused, http_api, kafka_api
-from oracle import CONFIRMED, ROLLED_BACK, UNDECIDED, Message, Topic
+from oracle import CONFIRMED, ROLLED_BACK, UNCONFIRMED, UNDECIDED, Message, Topic
 from steps import NODE, Choice, Hint, step
 from world import MISSING, World
 
@@ -18,7 +18,7 @@ VIA = Hint(native=["native"], amqp=["amqp"], http=["http"], kafka=["kafka"])
       prepare=Choice(False, half_messages=[True]), defaults=Hint(False, defaults=[True]))
 def publish(world: World, topic: Topic, via: str = "native", node: int = 0, count: int = 1, key: str = "", tag: str = "",
             priority: int = 0, delay: float = 0, ttl: float = 0, large: bool = False, prepare: bool = False,
-            defaults: bool = False) -> None:
+            defaults: bool = False) -> bool | set[str]:
     """What the protocol cannot express goes over HTTP."""
     if prepare:
         delay = ttl = 0
@@ -41,7 +41,11 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
     world.has_timers |= 0 < max(delay, ttl % 3600)
     with contextlib.suppress(Refused):
         send(world, topic, via, node, Batch(topic.name, messages, key, tag, priority, delay, ttl, prepare, defaults))
+    if all(each.state == UNCONFIRMED for each in messages):
+        return False
     world.meet(via, topic.name)
+    used = {"delays": delay, "expiry": ttl, "priorities": "priorities" in world.met[topic.name]}
+    return {feature for feature, value in used.items() if not value}
 
 
 def send(world: World, topic: Topic, via: str, node: int, batch: Batch) -> None:
