@@ -14,7 +14,9 @@ from steps.declaring import QUEUES
 # Later steps can hide a loss, as a purge does, so short plans find some that long ones miss. A cluster is worth a long one.
 LENGTHS = {1: [8, 8, 12, 12, 18, 28], 3: [14, 20, 28]}
 PAIRS = features.pairs_of(features.ALL)
-random.Random(0).shuffle(PAIRS)  # consecutive seeds go through all of them
+random.Random(0).shuffle(PAIRS)
+AMQP_PAIRS = [pair for pair in PAIRS if features.OF_AMQP.issuperset(pair)]
+STRIDE = 4  # one seed of so many takes the next of all pairs; the others use only AMQP, which costs a fraction of the CPU
 
 
 @dataclasses.dataclass
@@ -25,13 +27,13 @@ class Plan:
 
 
 def pair_of(seed: int) -> features.Pair:
-    return PAIRS[seed % len(PAIRS)]
+    return AMQP_PAIRS[seed % len(AMQP_PAIRS)] if seed % STRIDE else PAIRS[seed // STRIDE % len(PAIRS)]
 
 
-def choose_features(chance: random.Random, required: set[str], excluded: set[str]) -> set[str]:
+def choose_features(chance: random.Random, required: set[str], excluded: set[str], prefers_amqp: bool) -> set[str]:
     chosen: set[str] = set()
     allowed = set(features.ALL) - excluded
-    if required <= features.OF_AMQP and chance.random() < 0.5:
+    if prefers_amqp and required <= features.OF_AMQP and not excluded & {"amqp", "queues"}:
         required, allowed = required | {"queues"}, allowed & features.OF_AMQP
 
     def add(feature: str) -> None:
@@ -128,7 +130,7 @@ def planner_for(chosen: set[str]) -> type[Planner]:
 def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
     """It has the features `required`, or else the seed's pair."""
     chance = random.Random(seed)
-    chosen = choose_features(chance, required or set(pair_of(seed)) - excluded, excluded)
+    chosen = choose_features(chance, required or set(pair_of(seed)) - excluded, excluded, seed % STRIDE > 0)
     share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else 0.05
     nodes = 3 if chance.random() < share else 1
     shortest = chance.choice(LENGTHS[nodes])
