@@ -99,7 +99,7 @@ class Planner(stateful.RuleBasedStateMachine):
         self.plan.steps.append(Step(name, arguments))
 
     def teardown(self) -> None:
-        """Hypothesis begins with short runs, and turns rules off at random."""
+        """Hypothesis begins with short runs."""
         names = [each.name for each in self.plan.steps]
         used = {feature for name in names if not KINDS[name].assists for feature in KINDS[name].features}
         with_steps = self.plan.features & {kind.features[0] for kind in KINDS.values()
@@ -116,11 +116,11 @@ class Planned(BaseException):
 
 
 def planner_for(chosen: set[str]) -> type[Planner]:
-    """A rule has no weight, so a step gets as many rules as it weighs."""
+    """A rule has no weight, so a step gets as many rules as it weighs. All have one name, because Hypothesis turns rules
+    off by name, and the run's features have done that already."""
     def rule_for(name: str, kind: Kind) -> Any:
         def rule(self: Planner, data: Any) -> None:
             self.take(name, data)
-        rule.__name__ = name
         return stateful.precondition(lambda self: self.can_take(kind))(stateful.rule(data=strategies.data())(rule))
 
     return type("Planner", (Planner,), {f"{name}_{number}": rule_for(name, kind) for name, kind in KINDS.items()
@@ -131,7 +131,7 @@ def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
     """It has the features `required`, or else the seed's pair."""
     chance = random.Random(seed)
     chosen = choose_features(chance, required or set(pair_of(seed)) - excluded, excluded, seed % STRIDE > 0)
-    share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else 0.05
+    share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else 0.01
     nodes = 3 if chance.random() < share else 1
     shortest = chance.choice(LENGTHS[nodes])
     planner = planner_for(chosen)

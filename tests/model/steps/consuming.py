@@ -78,7 +78,7 @@ def consume(world: World, topic: Topic, group: str = "billing", via: str = "nati
 
 
 @step("hold", weight=3, group=CONSUMER_GROUP, via=Hint("amqp", http=["http"]), node=NODE,
-      count=Hint(1, 3, 8, 100, defaults=[0, 0]))
+      count=Hint(1, 3, 8, 100, 0, defaults=[0, 0]))
 def hold(world: World, topic: Topic, group: str = "billing", via: str = "amqp", node: int = 0, count: int = 100) -> bool:
     """Over AMQP it stays subscribed, and reads only between steps. A prefetch of 0, the default, is no limit."""
     if group == KAFKA_GROUP or group not in topic.groups and not set_group(world, topic, group):

@@ -15,7 +15,7 @@ from world import MISSING, World
 
 QUEUES = ["jobs", "jobs.failed"]
 KAFKA_GROUP, COPY_GROUP = "reports", "mirroring"
-BYTES = 1_200_000  # two large messages
+BYTES = 2_000_000  # two large messages
 
 
 def create(world: World, topic: Topic, *options: str) -> None:

@@ -8,7 +8,7 @@ from oracle import CONFIRMED, ROLLED_BACK, UNCONFIRMED, UNDECIDED, Message, Topi
 from steps import NODE, Choice, Hint, step
 from world import MISSING, World
 
-LARGE = 500_000  # bytes
+LARGE = 900_000  # bytes; Kafka's clients send at most a million
 VIA = Hint(native=["native"], amqp=["amqp"], http=["http"], kafka=["kafka"])
 
 
