@@ -38,7 +38,7 @@
   X(publish_outcome, 9, 6, 8)                                                                      \
   X(opened_here, 3)                                                                                \
   /* consuming */                                                                                  \
-  X(join_request, 12, 6, 10)                                                                       \
+  X(join_request, 13, 6, 10)                                                                       \
   X(join_result, 3, 2, 2)                                                                          \
   X(entry_origin, 3)                                                                               \
   X(chunk, 6)                                                                                      \

@@ -92,6 +92,7 @@ struct consumer_session_state : consumer_partitions {
     auto request = join_request_of(what(), args.consumer);
     request.credit_messages = share.messages;
     request.credit_bytes = share.bytes;
+    request.lease_min = lease;
     request.is_sole = what().is_sole && !is_paused;
     if (broadcast)
       broadcast->prepare(number, request, now_of(*self).steady);
@@ -131,7 +132,8 @@ struct consumer_session_state : consumer_partitions {
       broadcast->joined(number, told, now_of(*self).steady);
     create_unless_asking();
     joined_count += !std::exchange(places[number].joined, true);
-    lease = told.lease;
+    if (opening) // the leaders differ while the policy changes, and each grants at least this
+      lease = lease > milliseconds{0} ? std::min(lease, told.lease) : told.lease;
     if (!opening)
       tell(number, shares->share(number)); // the share may have changed by now
     else if (joined_count >= awaited_count)

@@ -144,6 +144,10 @@ void deliveries::set_priority(consumer_id who, std::int32_t priority) {
   impl_->consumers.at(who)->leading.set_priority(who, priority);
 }
 
+void deliveries::set_lease_min(consumer_id who, milliseconds lease) {
+  impl_->consumers.at(who)->leading.set_lease_min(who, lease);
+}
+
 bool deliveries::may_get_soon(consumer_id who) const {
   return impl_->consumers.at(who)->leading.may_get_soon(who);
 }

@@ -60,6 +60,9 @@ public:
   void set_taking(consumer_id who, taking now);
   /// The consumer gets messages only while no higher one has room. @pre it has joined
   void set_priority(consumer_id who, std::int32_t priority);
+  /// A client times its extensions by the lease that it was told, so a shorter policy must not
+  /// apply to it. @pre it has joined
+  void set_lease_min(consumer_id who, milliseconds lease);
   /// After `deliver`: whether a message for the consumer may only wait for a read, a commit or the
   /// group's filter.
   [[nodiscard]] bool may_get_soon(consumer_id who) const;

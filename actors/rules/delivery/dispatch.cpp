@@ -47,6 +47,10 @@ result<void> dispatch::join(const group& g, consumer_id who, std::string name,
   return {};
 }
 
+void dispatch::set_lease_min(consumer_id who, milliseconds duration) {
+  consumers_.at(who).lease_min = duration;
+}
+
 void dispatch::set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes) {
   const auto found = consumers_.find(who);
   if (found == consumers_.end())
@@ -240,13 +244,11 @@ result<settling> dispatch::lend(const group& g, consumer_id who,
 
 settling dispatch::renew(const group& g, consumer_id who, std::span<const offset_range> ranges,
                          consumer_id to, milliseconds lease_time, const moment& now) {
-  if (lease_time <= milliseconds{0})
-    lease_time = g.policy().lease;
-  const auto until = now.steady + std::min(lease_time, limits_.lease_max);
   std::vector<std::pair<message_offset, lease>> extended;
-  auto answer = take_all(who, ranges, [&](consumer&, offset_range piece, lease of) {
+  auto answer = take_all(who, ranges, [&](const consumer& c, offset_range piece, lease of) {
+    const auto duration = lease_time > milliseconds{0} ? lease_time : c.lease_under(g.policy());
     of.first = piece.first;
-    of.until = until;
+    of.until = now.steady + std::min(duration, limits_.lease_max);
     extended.emplace_back(piece.end, std::move(of));
   });
   for (auto& [end, what] : extended)

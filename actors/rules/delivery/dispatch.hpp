@@ -69,8 +69,9 @@ public:
   void set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes);
   void leave(const group& g, gathering& out, consumer_id who, leaving how, const moment& now,
              spread random);
-  /// @pre the consumer has joined, for these three
+  /// @pre the consumer has joined, for these four
   void set_priority(consumer_id who, std::int32_t priority);
+  void set_lease_min(consumer_id who, milliseconds duration);
   void set_taking(consumer_id who, taking now);
   [[nodiscard]] bool may_get_soon(consumer_id who) const;
   [[nodiscard]] std::vector<consumer_id> consumers() const;
@@ -233,6 +234,7 @@ private:
     std::map<message_offset, lease> leases; ///< by end
     taking takes = taking::no;
     std::int32_t priority = 0;
+    milliseconds lease_min{};
     std::uint64_t place_in_line = 0; ///< to become the single active consumer; the lowest is next
     /// It has failed these without a delay. They keep their room until that is committed, so that
     /// no later message passes them.
@@ -243,6 +245,9 @@ private:
       if (takes == taking::one && reserved == 0)
         return 1;
       return credit_messages - std::min(credit_messages, held + reserved + requeued.count());
+    }
+    [[nodiscard]] milliseconds lease_under(const group_policy& policy) const {
+      return std::max(policy.lease, lease_min);
     }
     [[nodiscard]] bool takes_any_size() const { return held == 0 || takes == taking::one; }
   };

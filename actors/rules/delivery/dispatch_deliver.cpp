@@ -137,7 +137,7 @@ void dispatch::close_run(run& making) {
   if (making.sums.empty())
     return;
   const message_offset end{making.first.value + making.sums.size() - 1};
-  const auto until = making.now.steady + making.policy.lease;
+  const auto until = making.now.steady + consumers_.at(making.who).lease_under(making.policy);
   consumers_.at(making.who)
       .leases.emplace(end, lease{.first = making.first,
                                  .attempt = making.attempt,

@@ -80,10 +80,12 @@ result<milliseconds> consumer_desk::enter(const join_request& request) {
     return joined.error();
   consumers_.insert(request.consumer);
   context_.leases().set_priority(request.consumer, request.priority);
+  const auto lease = std::max(request.lease_min, context_.groups().policy_of(request.group)->lease);
+  context_.leases().set_lease_min(request.consumer, lease);
   if (request.is_sole)
     sole_[request.group] = request.consumer;
   context_.tell(&partition_observer::joined, request);
-  return context_.groups().policy_of(request.group)->lease;
+  return lease;
 }
 
 void consumer_desk::leave(consumer_id who, leaving how) {

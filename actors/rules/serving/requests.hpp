@@ -66,6 +66,7 @@ struct join_request {
   std::int32_t priority = 0;  ///< it gets messages only while no higher consumer has room
   bool needs_group = false;   ///< a missing group is not created: the answer is `unknown_group`
   milliseconds start_ago{};   ///< with `starts_at_end`: at the end as it was this long ago
+  milliseconds lease_min{};   ///< the lease that the client was told when it subscribed
 };
 struct join_result {
   milliseconds lease{};

@@ -284,6 +284,24 @@ def consumers_that_share_a_prefetch_take_turns(node: Node, connection: Any) -> N
     must("none waits for all of another's", {each.routing_key for each in got[:6]} == set(names), got)
 
 
+def a_shorter_lease_spares_a_running_consumer(node: Node, connection: Any) -> None:
+    def outcomes() -> tuple[int, int]:
+        group = node.waybill.audit()[1]["slow-work", 0]["groups"][0]
+        return group["acked"], group["dead"]
+
+    node.waybill.call("topic", "create", "slow-work", "--partitions", "1")
+    node.waybill.call("group", "set", "slow-work", "workers", "--lease", "1m", "--attempts", "1")
+    channel, tags = connection.channel(), []
+    channel.basic_consume("slow-work/workers", lambda _, delivery, *__: tags.append(delivery.delivery_tag))
+    node.waybill.call("group", "set", "slow-work", "workers", "--lease", "100ms")
+    node.waybill.call("publish", "slow-work", lines=["takes a second"])
+    until("it is delivered", lambda: connection.sleep(0.05) or tags)
+    connection.sleep(1)
+    channel.basic_ack(tags[0])
+    until("it is settled", lambda: sum(outcomes()))
+    must("the acknowledgement counts", outcomes() == (1, 0), outcomes())
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
@@ -297,7 +315,7 @@ def main() -> None:
                       a_retry_may_keep_its_headers, cleanup_spares_an_exchange_that_was_declared_again,
                       a_message_beyond_timed_max_gets_its_nack_at_once, headers_of_other_types_are_read_or_refused,
                       the_header_of_version_0_9_is_answered, consumers_that_share_a_prefetch_take_turns,
-                      a_queue_that_is_declared_during_its_cleanup_stays):
+                      a_queue_that_is_declared_during_its_cleanup_stays, a_shorter_lease_spares_a_running_consumer):
             with connect(node.amqp) as connection:
                 scene(node, connection)
             say(scene.__name__.replace("_", " "))

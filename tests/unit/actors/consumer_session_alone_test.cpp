@@ -106,6 +106,16 @@ TEST_CASE("a consumer session joins the next leader with all of its credit, afte
   CHECK(s.timers_of(s.session.address()) == 0);
 }
 
+TEST_CASE("a consumer session asks the next leader for the lease that its client was told") {
+  consumer_stage s;
+  s.subscribe();
+  s.directory.leaders = {&s.second};
+  s.end(s.first);
+  s.pass(look_up_again);
+  CHECK(s.first.joins.at(0).lease_min == milliseconds{0});
+  CHECK(s.second.joins.at(0).lease_min == milliseconds{30'000});
+}
+
 TEST_CASE("acks that were under way when their leader ended are answered as lost") {
   consumer_stage s;
   s.subscribe();
