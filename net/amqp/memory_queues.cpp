@@ -19,7 +19,8 @@ memory_queue_options memory_options_of(const queue_terms& terms) {
           .refuses_when_full = terms.overflow != overflow_mode::dead_letter,
           .priorities = terms.priorities,
           .single_active = terms.single_active,
-          .message_ttl = terms.message_ttl};
+          .message_ttl = terms.message_ttl,
+          .keeps_all = terms.dead_letter_exchange.has_value()};
 }
 
 } // namespace

@@ -8,7 +8,9 @@ namespace waybill::amqp {
 // ---- Messages -----------------------------------------------------------------------------------
 
 void memory_queue_state::set_options(const memory_queue_options& options, time now) {
+  const bool has_kept_all = options_.keeps_all;
   options_ = options;
+  options_.keeps_all = options.keeps_all || has_kept_all;
   pass_time(now);
 }
 
@@ -90,6 +92,8 @@ void memory_queue_state::release(const entry& what) {
 }
 
 void memory_queue_state::expire_head(time until) {
+  if (options_.keeps_all)
+    return;
   for (; !ready_.empty() && ready_.begin()->second.expires <= until; ++drops_.expired)
     release(pop_ready());
 }
@@ -106,7 +110,8 @@ void memory_queue_state::pass_time(time now) {
     deliver_head(*to);
   }
   expire_head(now);
-  for (; !options_.refuses_when_full && exceeds_limits(nullptr); ++drops_.overflow)
+  const bool drops_head = !options_.refuses_when_full && !options_.keeps_all;
+  for (; drops_head && exceeds_limits(nullptr); ++drops_.overflow)
     drop_oldest();
 }
 

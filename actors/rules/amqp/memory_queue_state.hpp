@@ -28,6 +28,9 @@ struct memory_queue_options {
   std::uint8_t priorities = 0;                            ///< the highest
   bool single_active = false;
   std::optional<std::chrono::milliseconds> message_ttl{};
+  /// Nothing expires or overflows, because it should go to a dead-letter exchange and cannot. Once
+  /// set it stays, or the messages that were spared would go after all.
+  bool keeps_all = false;
 };
 
 /// Every call that takes the time also delivers what can be delivered.

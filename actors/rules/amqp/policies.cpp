@@ -107,16 +107,6 @@ bool policy_wins(const queue_record& of, std::string_view key) {
   return type == policy_target::quorum_queues && key == "overflow";
 }
 
-/// A queue in memory has no dead letters, so it must not drop what the policy means to forward.
-bool needs_missing_exchange(const queue_record& of, std::string_view key) {
-  const auto& definition = of.policy->definition;
-  if (!of.in_memory || !find_field(definition, "dead-letter-exchange"))
-    return false;
-  const auto overflow = find_text(of.arguments, "x-overflow")
-                            .value_or(find_text(definition, "overflow").value_or("drop-head"));
-  return key == "message-ttl" || (key.starts_with("max-length") && overflow == "drop-head");
-}
-
 } // namespace
 
 policy_matcher::policy_matcher(policy_ptr of)
@@ -203,7 +193,7 @@ std::string effective_arguments(const queue_record& of) {
   for (auto each : fields_of(of.policy->definition)) {
     const auto name = "x-" + std::string{each.name};
     const auto given = find_field(of.arguments, name);
-    if (!is_queue_policy_key(each.name) || needs_missing_exchange(of, each.name) ||
+    if (!is_queue_policy_key(each.name) ||
         (given && !is_tighter(each, *given) && !policy_wins(of, each.name)))
       continue;
     each.name = name;

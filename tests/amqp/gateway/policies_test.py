@@ -240,6 +240,12 @@ def a_queue_in_memory_follows_its_policy_at_once(node: Node, channel: Channel) -
     set_policy(node, "unstored", TO_NOWHERE | {"max-length": 1, "message-ttl": 0})
     publish(channel, "unstored", "45")
     must("but it drops nothing that is meant for an exchange", bodies_of(channel, "unstored") == list("12345"))
+    channel.queue_declare("limited", exclusive=True, arguments={"x-max-length": 2})
+    set_policy(node, "limited", TO_NOWHERE)
+    channel.basic_publish("", "limited", "1", pika.BasicProperties(expiration="0"))
+    publish(channel, "limited", "234")
+    node.waybill.call("amqp", "policy", "delete", "limited-0", "--yes")
+    must("nor by its own limit or a message's expiration, even later", bodies_of(channel, "limited") == list("1234"))
 
 
 def earlier_rejections_are_not_forwarded(node: Node, channel: Channel) -> None:
