@@ -128,6 +128,31 @@ def one_node_serves_amqp(binaries: pathlib.Path, work: pathlib.Path) -> None:
     say("a cluster of one node serves AMQP")
 
 
+def an_outdated_standby_revives_no_policy(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    """The newer standby has never seen the policy."""
+    def update_standby(node: str) -> None:
+        cluster.call("restore", "--from-cluster", ",".join(cluster.servers), "--into", work / f"standby-{node}")
+
+    with Cluster(binaries, work) as cluster:
+        cluster.call("topic", "create", "orders")
+        for name in "deleted", "kept":
+            cluster.call("amqp", "policy", "set", name, ".*", '{"max-length": 2}', "--yes")
+        update_standby("1")
+        cluster.call("amqp", "policy", "delete", "deleted", "--yes")
+        update_standby("2")
+        cluster.wipe(*cluster.nodes)
+        cluster.replace_zookeeper()
+        for node in "12":
+            (work / f"standby-{node}").rename(cluster.data(node))
+        cluster.start()
+        cluster.await_answers()
+        cluster.call("cluster", "adopt", "--yes")
+        until("the cluster is healthy", lambda: cluster.try_call("cluster", "status")[0] == 0)
+        policies = [each["policy"] for each in cluster.objects("amqp", "policy", "list")]
+        must("the deleted policy stays away", policies == ["kept"], policies)
+    say("an outdated standby revives no policy")
+
+
 def empty_nodes_finalize_nothing(binaries: pathlib.Path, work: pathlib.Path) -> None:
     release, cluster = RELEASES["0.2.0"], cluster_up.Cluster(binaries, work / "cluster")
     try:
@@ -151,7 +176,8 @@ def empty_nodes_finalize_nothing(binaries: pathlib.Path, work: pathlib.Path) -> 
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    for scene in every_row_outlives_zookeeper, one_node_serves_amqp, empty_nodes_finalize_nothing:
+    for scene in (every_row_outlives_zookeeper, one_node_serves_amqp, an_outdated_standby_revives_no_policy,
+                  empty_nodes_finalize_nothing):
         with tempfile.TemporaryDirectory(prefix="waybill-metadata-") as folder:
             scene(binaries, pathlib.Path(folder))
 
