@@ -1,4 +1,6 @@
-"""A cluster of `waybill cluster up`, whose every line of output is checked."""
+"""A cluster of `waybill cluster up`, for the tests of that command and of the directories that its releases wrote.
+
+It restarts what a test kills. Other tests use cluster.py."""
 import contextlib
 import json
 import pathlib
@@ -77,6 +79,9 @@ class Cluster:
 
     def processes(self) -> dict[str, Any]:
         return {each["name"]: each for each in self.cli.objects("cluster", "list", "--dir", self.directory)}
+
+    def http_addresses(self) -> list[str]:
+        return [each["http_address"] for each in self.processes().values() if each["http_address"]]
 
     def running(self, name: str) -> Any:
         return until(f"{name} runs", lambda: (p := self.processes()[name])["state"] == "running" and p)

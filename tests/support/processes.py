@@ -57,7 +57,8 @@ class Process:
                 return
             time.sleep(0.02)
         sys.exit(f"{self.name} does not listen after {START_TIMEOUT} s" if self.is_running() else
-                 f"{self.name} ended with status {self.process.returncode}; see {self.log}")
+                 f"{self.name} ended with status {self.process.returncode}; {self.log} ends with:\n"
+                 + self.log.read_text(errors="replace")[-1000:])
 
     def start(self) -> None:
         self.launch()
@@ -82,6 +83,7 @@ class Process:
         """Returns at once."""
         self.wanted = False
         self.signal(signal.SIGTERM)
+        self.signal(signal.SIGCONT)  # it may be paused
 
     def await_end(self, timeout: float = 60) -> int | None:
         """@returns its exit status, or None if it had to be killed"""

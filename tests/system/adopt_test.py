@@ -12,7 +12,7 @@ import tempfile
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 
 MESSAGES = 2_000
 
@@ -30,73 +30,65 @@ def is_whole(cli, topic):
     return now["state"] == "leading" and len(now["in_sync"]) == 3
 
 
-def forget(cluster):
-    """ZooKeeper's disk is replaced. @pre it is stopped"""
-    shutil.rmtree(cluster.directory / "zookeeper" / "data")
-    (cluster.directory / "zookeeper" / "data").mkdir()
-
-
 def leaders_go_on(cluster):
-    cli = cluster.cli
-    cli.call("topic", "create", "orders", "--partitions", "1", "--keep", "1h")
-    until("it has its replicas", lambda: is_whole(cli, "orders"))
-    cli.call("group", "set", "orders", "billing")
-    cli.call("publish", "orders", lines=lines_of("before", MESSAGES))
-    cli.call("consume", "orders", "--group", "billing", "--max", "500")
-    epoch = part_of(cli, "orders")["epoch"]
-    cluster.do("stop", "zookeeper")
-    cli.call("publish", "orders", lines=lines_of("without", 100))
-    forget(cluster)
-    cluster.do("start", "zookeeper")
-    until("a topic can be made again", lambda: cli.try_call("--timeout", "5", "topic", "create", "later",
-                                                            "--partitions", "1")[0] == 0
-          or "later" in cli.call("topic", "list").split())  # it came after the answer was given up
-    until("its leader has written its record back", lambda: is_whole(cli, "orders")
-          and part_of(cli, "orders")["epoch"] > epoch)
-    cli.call("publish", "orders", lines=lines_of("after", 100))
-    cluster.do("kill", "2")
-    cluster.running("2")
-    until("a node that was killed finds its topics again", lambda: is_whole(cli, "orders"))
-    status, books = cli.audit()
+    cluster.call("topic", "create", "orders", "--partitions", "1", "--keep", "1h")
+    until("it has its replicas", lambda: is_whole(cluster, "orders"))
+    cluster.call("group", "set", "orders", "billing")
+    cluster.call("publish", "orders", lines=lines_of("before", MESSAGES))
+    cluster.call("consume", "orders", "--group", "billing", "--max", "500")
+    epoch = part_of(cluster, "orders")["epoch"]
+    cluster.stop("zookeeper")
+    cluster.call("publish", "orders", lines=lines_of("without", 100))
+    cluster.replace_zookeeper()
+    until("a topic can be made again", lambda: cluster.try_call("--timeout", "5", "topic", "create", "later",
+                                                                "--partitions", "1")[0] == 0
+          or "later" in cluster.call("topic", "list").split())  # it came after the answer was given up
+    until("its leader has written its record back", lambda: is_whole(cluster, "orders")
+          and part_of(cluster, "orders")["epoch"] > epoch)
+    cluster.call("publish", "orders", lines=lines_of("after", 100))
+    cluster.kill("2")
+    cluster.start("2")
+    until("a node that was killed finds its topics again", lambda: is_whole(cluster, "orders"))
+    status, books = cluster.audit()
     must("the books balance", status == 0 and books["orders", 0]["confirmed"] == MESSAGES + 200, (status, books))
     say("ZooKeeper came back empty: leaders went on, and wrote back what it had lost")
 
 
 def copies_are_taken_in_again(cluster):
     """All nodes were started again meanwhile: nobody leads anything."""
-    cli = cluster.cli
-    cluster.end()
-    shutil.copytree(cluster.directory / "node-1", cluster.directory / "read")
-    status, copies, faults = programs.read_directory(cluster.directory / "read")
+    cluster.stop(*cluster.nodes)
+    shutil.copytree(cluster.data("1"), cluster.work / "read")
+    status, copies, faults = programs.read_directory(cluster.work / "read")
     must("a copy knows its topic's name", status == 0 and {("orders", 0), ("later", 0)} <= copies.keys(),
          (status, copies, faults))
-    forget(cluster)
-    cluster.up()
-    status, said = until("the copies are told", lambda: (found := cli.try_call("audit")) and "Not served" in found[1]
+    cluster.replace_zookeeper()
+    cluster.start()
+    cluster.await_answers()
+    status, said = until("the copies are told", lambda: (found := cluster.try_call("audit")) and "Not served" in found[1]
                          and found)
     must("an audit does not say that the books balance", status == 1 and "books balance" not in said
          and "orders" in said, (status, said))
-    said = programs.in_one_line(cli.try_call("alarms")[1])
+    said = programs.in_one_line(cluster.try_call("alarms")[1])
     must("the alarm says the topic's name, and what to do", "orders/0" in said and "waybill cluster adopt" in said, said)
-    must("no empty topic takes a name", cli.try_call("topic", "create", "later", "--partitions", "2")[0] == 1)
-    must("no node is removed meanwhile", cli.try_call("node", "remove", "3", "--fewer-replicas")[0] == 1)
-    plan = cli.objects("cluster", "adopt", "--dry-run")[0]
+    must("no empty topic takes a name", cluster.try_call("topic", "create", "later", "--partitions", "2")[0] == 1)
+    must("no node is removed meanwhile", cluster.try_call("node", "remove", "3", "--fewer-replicas")[0] == 1)
+    plan = cluster.objects("cluster", "adopt", "--dry-run")[0]
     must("a dry run tells both", {each["topic"]: bool(each["hindrance"]) for each in plan["topics"]}
          == {"orders": False, "later": False}, plan)
-    must("and changes nothing", part_of(cli, "orders")["state"] == "offline")
-    must("nobody is asked without a terminal", cli.try_call("cluster", "adopt", "orders")[0] == 2)
-    told = cli.objects("cluster", "adopt", "--yes")[0]
+    must("and changes nothing", part_of(cluster, "orders")["state"] == "offline")
+    must("nobody is asked without a terminal", cluster.try_call("cluster", "adopt", "orders")[0] == 2)
+    told = cluster.objects("cluster", "adopt", "--yes")[0]
     must("nothing is in the way", not any(each["hindrance"] for each in told["topics"]), told)
-    until("the others follow", lambda: is_whole(cli, "orders"))
-    status, books = cli.audit()
+    until("the others follow", lambda: is_whole(cluster, "orders"))
+    status, books = cluster.audit()
     group = books["orders", 0]["groups"][0]
     must("everything came back", status == 0 and books["orders", 0]["confirmed"] == MESSAGES + 200
          and group["group"] == "billing" and group["acked"] == 500, (status, books))
-    must("the settings, too", cli.objects("topic", "describe", "orders")[0]["retention"]["keep_ms"]
+    must("the settings, too", cluster.objects("topic", "describe", "orders")[0]["retention"]["keep_ms"]
          == 3_600_000)
-    rest = cli.call("consume", "orders", "--group", "billing", "--idle-exit", "2").splitlines()
+    rest = cluster.call("consume", "orders", "--group", "billing", "--idle-exit", "2").splitlines()
     must("the group goes on where it was", len(rest) == MESSAGES + 200 - 500, len(rest))
-    must("there is nothing left to do", "Every replica is served" in cli.call("cluster", "adopt"))
+    must("there is nothing left to do", "Every replica is served" in cluster.call("cluster", "adopt"))
     say("all nodes were started again: one command took everything in")
 
 
@@ -114,36 +106,28 @@ def a_single_node_joins(binaries, work):
         node.stop()
     finally:
         node.kill_if_alive()
-    cluster = Cluster(binaries, directory)
-    try:
-        cluster.up("--nodes", "3")
+    with Cluster(binaries, directory) as cluster:
         until("an alarm says the topic's name",
-              lambda: 'topic "orders"' in programs.in_one_line(cluster.cli.try_call("alarms")[1]))
-        cluster.cli.call("topic", "create", "later", "--partitions", "1")
-        plan = cluster.cli.objects("cluster", "adopt", "--dry-run")[0]
+              lambda: 'topic "orders"' in programs.in_one_line(cluster.try_call("alarms")[1]))
+        cluster.call("topic", "create", "later", "--partitions", "1")
+        plan = cluster.objects("cluster", "adopt", "--dry-run")[0]
         must("a dry run says which name is taken", {each["topic"]: bool(each["hindrance"]) for each in plan["topics"]}
              == {"orders": False, "later": True}, plan)
-        cluster.cli.call("cluster", "adopt", "--yes", "--replicas", "3", "--as", "later=later-old")
-        must("both topics are there", {"later", "later-old"} <= set(cluster.cli.call("topic", "list").split()))
-        until("it has three replicas", lambda: is_whole(cluster.cli, "orders"))
-        status, books = cluster.cli.audit()
+        cluster.call("cluster", "adopt", "--yes", "--replicas", "3", "--as", "later=later-old")
+        must("both topics are there", {"later", "later-old"} <= set(cluster.call("topic", "list").split()))
+        until("it has three replicas", lambda: is_whole(cluster, "orders"))
+        status, books = cluster.audit()
         must("all of it is there", status == 0 and books["orders", 0]["confirmed"] == MESSAGES, (status, books))
         say("a single node has become a cluster, with the same command")
-    finally:
-        cluster.end_if_alive()
 
 
 def main():
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-adopt-") as directory:
         work = pathlib.Path(directory)
-        cluster = Cluster(binaries, work / "cluster")
-        try:
-            cluster.up()
+        with Cluster(binaries, work) as cluster:
             leaders_go_on(cluster)
             copies_are_taken_in_again(cluster)
-        finally:
-            cluster.end_if_alive()
         a_single_node_joins(binaries, work)
 
 

@@ -13,7 +13,7 @@ import tempfile
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 
 def one_group_with_dead_letters(cli):
@@ -81,30 +81,26 @@ def who_follows_a_node_that_starts_again(cli, node):
     say("alarms --follow: a node that is started again is found again")
 
 
-def alarms_of_all_nodes(binaries, work):
+def alarms_of_all_nodes(binaries):
     """Each node has its own; one that is away is named, and holds up nothing."""
-    cluster = Cluster(binaries, work / "cluster")
-    try:
-        cluster.up("--set", "delivery.dead-letters-alarm=1")
-        cli = cluster.cli
-        cli.call("topic", "create", "mails", "--partitions", "6", "--replicas", "2", "--min-in-sync", "1")
-        cli.call("group", "set", "mails", "mailer", "--attempts", "1")
-        cli.call("publish", "mails", "--key-field", "1", "--separator", ",", lines=[f"{i},mail" for i in range(60)])
-        cli.try_call("consume", "mails", "--group", "mailer", "--exec", "false", "--jobs", "8", "--max", "60")
-        leaders = {p["leader"] for p in cli.objects("partition", "list", "mails")}
+    with a_cluster(binaries, 3, "--delivery.dead-letters-alarm=1") as cluster:
+        cluster.call("topic", "create", "mails", "--partitions", "6", "--replicas", "2", "--min-in-sync", "1")
+        cluster.call("group", "set", "mails", "mailer", "--attempts", "1")
+        cluster.call("publish", "mails", "--key-field", "1", "--separator", ",", lines=[f"{i},mail" for i in range(60)])
+        cluster.try_call("consume", "mails", "--group", "mailer", "--exec", "false", "--jobs", "8", "--max", "60")
+        leaders = {p["leader"] for p in cluster.objects("partition", "list", "mails")}
         must("several nodes lead", len(leaders) > 1, leaders)
 
         def nodes_that_tell(*words):
-            found = map(json.loads, cli.try_call(*words, "alarms", "--json")[1].splitlines())
+            found = map(json.loads, cluster.try_call(*words, "alarms", "--json")[1].splitlines())
             return {each["node"] for each in found if each.get("alarm") == "dead-letters-growing"}
         for server in cluster.servers:
             until("every node's alarms are told, whoever is asked",
                   lambda: nodes_that_tell("--server", server) == leaders)
-        said = programs.in_one_line(cli.try_call("alarms")[1])
+        said = programs.in_one_line(cluster.try_call("alarms")[1])
         must("what helps is not told again after each",
              0 < said.count("`waybill dlq list`") < said.count("dead-letters-growing"), said)
-        follower = cli.begin("alarms", "--follow", "--json", stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
-                             text=True)
+        follower = cluster.begin("alarms", "--follow", "--json", stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         try:
             told = set()
             while not told >= leaders:
@@ -112,13 +108,11 @@ def alarms_of_all_nodes(binaries, work):
         finally:
             follower.kill()
             follower.communicate()
-        cluster.do("stop", "3")
-        cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[:2])
-        status, said = cli.try_call("alarms")
+        cluster.stop("3")
+        cluster.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[:2])
+        status, said = cluster.try_call("alarms")
         must("who is away is named", "Node 3: its alarms are unknown" in said, (status, said))
-        must("it ends cleanly", cluster.end()[0] == 0)
-    finally:
-        cluster.end_if_alive()
+        cluster.stop(*cluster.nodes)
     say("alarms: of all nodes, each with its node")
 
 
@@ -148,7 +142,7 @@ def main():
             node.stop()
         finally:
             node.kill_if_alive()
-        alarms_of_all_nodes(binaries, work)
+        alarms_of_all_nodes(binaries)
         log = (work / "node.log").read_text()
         must("the log tells it too", "ALARM dead-letters-growing (orders/0, group billing)" in log, log)
 

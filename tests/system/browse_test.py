@@ -16,7 +16,7 @@ from typing import Any, Iterable
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 Message = dict[str, Any]
 SMALL_LOG = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0",
@@ -204,19 +204,13 @@ def what_is_gone_is_explained(binaries: pathlib.Path) -> None:
 
 
 def any_node_answers(binaries: pathlib.Path) -> None:
-    with tempfile.TemporaryDirectory(prefix="waybill-browse-") as directory:
-        cluster = Cluster(binaries, pathlib.Path(directory) / "cluster")
-        try:
-            cluster.up()
-            cluster.cli.call("topic", "create", "orders", "--partitions", "3")
-            cluster.cli.call("publish", "orders", lines=map(str, range(3_000)))
-            for server in cluster.servers:
-                found = cluster.cli.objects("--server", server, "browse", "orders", "--from",
-                                            "earliest")
-                must("every node shows what all partitions have",
-                     sorted(map(int, bodies(found))) == list(range(3_000)), len(found))
-        finally:
-            cluster.end_if_alive(signal.SIGTERM)
+    with a_cluster(binaries) as cluster:
+        cluster.call("topic", "create", "orders", "--partitions", "3")
+        cluster.call("publish", "orders", lines=map(str, range(3_000)))
+        for server in cluster.servers:
+            found = cluster.objects("--server", server, "browse", "orders", "--from", "earliest")
+            must("every node shows what all partitions have",
+                 sorted(map(int, bodies(found))) == list(range(3_000)), len(found))
     say("any node answers for all partitions")
 
 

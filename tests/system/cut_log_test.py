@@ -11,16 +11,12 @@ it leads only when a person says so.
 Example: tests/system/cut_log_test.py --bin build/release/apps
 """
 import json
-import os
-import pathlib
-import signal
 import sys
-import tempfile
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import EVERYBODY, Cluster, letter_of  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 BATCHES = 60
 
@@ -35,68 +31,51 @@ def all_in_sync(cli):
     return len(partition(cli).get("in_sync", [])) == 3
 
 
-def lose_power(cluster):
-    """Nothing is started again, and nothing ends cleanly."""
-    pids = [each["pid"] for each in cluster.processes().values()]
-    cluster.process.send_signal(signal.SIGSTOP)
-    for pid in pids:
-        os.kill(pid, signal.SIGKILL)
-    until("all are dead", lambda: not any(map(letter_of, pids)))
-    cluster.end(signal.SIGKILL)
-
-
 def nobody_can_tell(cluster):
     """Of two members one is away, and the other does not know whether its disk still has everything."""
-    cli = cluster.cli
-    cli.call("topic", "create", "pair", "--replicas", "2", "--min-in-sync", "2")
-    leader, other = partition(cli, "pair")["replicas"]
-    until("both are in sync", lambda: len(partition(cli, "pair").get("in_sync", [])) == 2)
-    cli.call("publish", "pair", lines=["kept"] * 3)
-    cluster.do("stop", other)
-    cluster.do("kill", leader)  # it is started again at once
+    cluster.call("topic", "create", "pair", "--replicas", "2", "--min-in-sync", "2")
+    leader, other = partition(cluster, "pair")["replicas"]
+    until("both are in sync", lambda: len(partition(cluster, "pair").get("in_sync", [])) == 2)
+    cluster.call("publish", "pair", lines=["kept"] * 3)
+    cluster.stop(other)
+    cluster.kill(leader)
+    cluster.start(leader)
     until("an alarm names the node to start",
-          lambda: f"Start node {other}" in programs.in_one_line(cli.try_call("alarms")[1]))
-    must("nobody leads", partition(cli, "pair")["state"] == "offline", partition(cli, "pair"))
-    cli.call("partition", "force-leader", "pair", "0", leader, "--yes-lose-data")
-    must("it is alone", partition(cli, "pair")["in_sync"] == [leader], partition(cli, "pair"))
-    cluster.do("start", other)
-    until("it leads, and the other one follows", lambda: partition(cli, "pair").get("leader") == leader)
-    came = cli.call("consume", "pair", "--group", "reader", "--idle-exit", "2").splitlines()
+          lambda: f"Start node {other}" in programs.in_one_line(cluster.try_call("alarms")[1]))
+    must("nobody leads", partition(cluster, "pair")["state"] == "offline", partition(cluster, "pair"))
+    cluster.call("partition", "force-leader", "pair", "0", leader, "--yes-lose-data")
+    must("it is alone", partition(cluster, "pair")["in_sync"] == [leader], partition(cluster, "pair"))
+    cluster.start(other)
+    until("it leads, and the other one follows", lambda: partition(cluster, "pair").get("leader") == leader)
+    came = cluster.call("consume", "pair", "--group", "reader", "--idle-exit", "2").splitlines()
     must("nothing is missing", came == ["kept"] * 3, came)
     say(f"node {leader} led on its own word when a person said so, and had lost nothing")
 
 
 def main():
     binaries = programs.parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-cut-log-") as directory:
-        work = pathlib.Path(directory)
-        cluster = Cluster(binaries, work / "cluster")
-        options = ("--set", "partitions.checkpoint-interval=1h")
-        try:
-            cluster.up(*options)
-            cli = cluster.cli
-            cli.call("topic", "create", "orders", "--replicas", "3", "--min-in-sync", "2")
-            until("all three are in sync", lambda: all_in_sync(cli))
-            receipts = work / "receipts"
-            with open(receipts, "w") as all_of_them:
-                for part in range(BATCHES):  # an entry each
-                    cli.call("publish", "orders", "--receipts", work / "some", lines=[f"{part} " + 4_000 * "."])
-                    all_of_them.write((work / "some").read_text())
-            leader = partition(cli)["leader"]
-            must("all three have them", all_in_sync(cli))
-            lose_power(cluster)
-            programs.tamper(cluster.directory / f"node-{leader}", "active", "forget")
-            say(f"three nodes have lost their power, and node {leader}, which led, the end of its log")
-            cluster.up(*options)
-            must("the cluster is there again", set(cluster.processes()) == set(EVERYBODY))
-            until("all three are in sync again", lambda: all_in_sync(cli))
-            must("another node leads", partition(cli)["leader"] != leader, partition(cli))
-            status, said = cli.try_call("verify", "--file", receipts)
-            must("every receipt is proved", status == 0, said)
-            say(f"they are back: all {BATCHES} receipts are proved")
-            nobody_can_tell(cluster)
-        finally:
-            cluster.end_if_alive()
+    with a_cluster(binaries, 3, "--partitions.checkpoint-interval=1h") as cluster:
+        work = cluster.work
+        cluster.call("topic", "create", "orders", "--replicas", "3", "--min-in-sync", "2")
+        until("all three are in sync", lambda: all_in_sync(cluster))
+        receipts = work / "receipts"
+        with open(receipts, "w") as all_of_them:
+            for part in range(BATCHES):  # an entry each
+                cluster.call("publish", "orders", "--receipts", work / "some", lines=[f"{part} " + 4_000 * "."])
+                all_of_them.write((work / "some").read_text())
+        leader = partition(cluster)["leader"]
+        must("all three have them", all_in_sync(cluster))
+        cluster.kill()
+        programs.tamper(cluster.data(leader), "active", "forget")
+        say(f"three nodes have lost their power, and node {leader}, which led, the end of its log")
+        cluster.start()
+        cluster.await_answers()
+        until("all three are in sync again", lambda: all_in_sync(cluster))
+        must("another node leads", partition(cluster)["leader"] != leader, partition(cluster))
+        status, said = cluster.try_call("verify", "--file", receipts)
+        must("every receipt is proved", status == 0, said)
+        say(f"they are back: all {BATCHES} receipts are proved")
+        nobody_can_tell(cluster)
 
 
 if __name__ == "__main__":

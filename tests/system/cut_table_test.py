@@ -15,7 +15,7 @@ import tempfile
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 LINES = [f"{number:05} " + 1_000 * "." for number in range(5_000)]
 SETTINGS = ["storage.generation-bytes=1MiB", "storage.tail-bytes-max=0"]
@@ -38,31 +38,25 @@ def cut_segments(directory):
         os.truncate(each, 1_000)
 
 
-def in_a_cluster(binaries, work):
-    cluster = Cluster(binaries, work / "cluster")
-    try:
-        cluster.up(*(word for each in SETTINGS for word in ("--set", each)))
-        cli = cluster.cli
-
+def in_a_cluster(binaries):
+    with a_cluster(binaries, 3, *(f"--{each}" for each in SETTINGS)) as cluster:
         def partition():
-            return cli.objects("partition", "describe", "orders", "0")[0]
-        fill(cli, "--replicas", "3", "--min-in-sync", "2")
+            return cluster.objects("partition", "describe", "orders", "0")[0]
+        fill(cluster, "--replicas", "3", "--min-in-sync", "2")
         until("all three are in sync, and the preferred one leads: it stays so", lambda: len(partition()["in_sync"]) == 3
               and partition()["leader"] == partition()["replicas"][0])
         leader = partition()["leader"]
-        cut_segments(cluster.directory / f"node-{leader}")
-        came = cli.call("consume", "orders", "--group", "behind", "--max", str(len(LINES))).splitlines()
+        cut_segments(cluster.data(leader))
+        came = cluster.call("consume", "orders", "--group", "behind", "--max", str(len(LINES))).splitlines()
         must("the group gets every message", set(came) == set(LINES), len(came))
         until("the damaged copy is given up, and told of", lambda: "copy-renewed" in
-              (cluster.directory / f"node-{leader}.log").read_text())
+              cluster.nodes[leader].log.read_text())
         until("it is whole again", lambda: len(partition()["in_sync"]) == 3
-              and cli.try_call("audit", "orders", "--deep")[0] == 0)
-        cluster.do("stop", leader)
-        cluster.do("start", leader)
+              and cluster.try_call("audit", "orders", "--deep")[0] == 0)
+        cluster.stop(leader)
+        cluster.start(leader)
         until("its node starts, with the cut segments still there", lambda: len(partition()["in_sync"]) == 3)
         say(f"the leader's segments were cut: {len(came)} messages came, and its copy was filled again")
-    finally:
-        cluster.end_if_alive()
 
 
 def alone(binaries, work):
@@ -90,7 +84,7 @@ def main():
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-cut-table-") as directory:
         work = pathlib.Path(directory)
-        in_a_cluster(binaries, work)
+        in_a_cluster(binaries)
         alone(binaries, work)
 
 

@@ -6,7 +6,6 @@ Example: tests/system/definitions_test.py --bin build/release/apps
 import contextlib
 import json
 import pathlib
-import signal
 import sys
 import tempfile
 import urllib.error
@@ -18,7 +17,7 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 PASSWORD = "correct horse battery"
 SHOP: dict[str, Any] = {
@@ -225,21 +224,17 @@ def at_the_start(binaries: pathlib.Path, work: pathlib.Path) -> None:
     file.write_text('{"topics": [{"name": "orders"}]}')
     expect(programs.try_run(*Broker(binaries, work, "refused", f"--node.definitions={file}").node.command), 1, "`topics[0].name`")
     file.write_text(json.dumps(dict(SHOP, users=SHOP["users"][:1])))  # each node hashes each password
-    cluster = Cluster(binaries, work / "cluster")
-    try:
-        cluster.up("--set", f"node.definitions={file}")
-        cli = cluster.cli
-        logs = [pathlib.Path(cluster.running(node)["log"]) for node in ("1", "2", "3")]
+    with a_cluster(binaries, 3, f"--node.definitions={file}") as cluster:
+        logs = [node.log for node in cluster.nodes.values()]
         until("three nodes create it all", lambda: all("nothing is missing" in log.read_text() for log in logs))
-        cli.call("apply", file, "--dry-run")
-        cli.call("group", "set", "orders", "billing", "--attempts", "9")
-        cli.call("group", "delete", "mail", "archive", "--yes")
-        cluster.do("kill", "1")
-        until("a start creates what is missing", lambda: "archive" in cli.try_call("group", "list", "mail")[1])
-        until("and undoes nothing", lambda: "attempts: 9 -> 3" in cli.try_call("apply", file, "--dry-run")[1],
-              details=lambda: (cli.try_call("apply", file, "--dry-run"), [log.read_text() for log in logs]))
-    finally:
-        cluster.end_if_alive(signal.SIGTERM)
+        cluster.call("apply", file, "--dry-run")
+        cluster.call("group", "set", "orders", "billing", "--attempts", "9")
+        cluster.call("group", "delete", "mail", "archive", "--yes")
+        cluster.kill("1")
+        cluster.start("1")
+        until("a start creates what is missing", lambda: "archive" in cluster.try_call("group", "list", "mail")[1])
+        until("and undoes nothing", lambda: "attempts: 9 -> 3" in cluster.try_call("apply", file, "--dry-run")[1],
+              details=lambda: (cluster.try_call("apply", file, "--dry-run"), [log.read_text() for log in logs]))
     say("node.definitions creates only what is missing")
 
 

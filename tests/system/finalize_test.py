@@ -16,7 +16,6 @@ import shutil
 import signal
 import sys
 import tempfile
-import types
 
 import pika  # type: ignore[import]
 
@@ -163,13 +162,13 @@ def lone_node_routes_nothing(cluster: Cluster) -> None:
 
 def awaiting_finalize(cluster: Cluster) -> list[bool]:
     """@returns for each node, whether the console offers to finalize"""
-    status, text = programs.ask_http(protocol_traffic.http_addresses(cluster)[0], "/v1/nodes")
+    status, text = programs.ask_http(cluster.http_addresses()[0], "/v1/nodes")
     return [each["awaits_finalize"] for each in json.loads(text)["items"]] if status == 200 else []
 
 
 def check_mixed(cluster: Cluster) -> None:
     """Each node gets the others' metrics and alarms, and reaches their leaders, whichever release they run."""
-    for address in protocol_traffic.http_addresses(cluster):
+    for address in cluster.http_addresses():
         def get(path: str) -> str:
             ask = functools.partial(programs.ask_http, address, f"/v1/{path}")
             return str(until(f"{address} answers {path}", lambda: (got := ask())[0] == 200 and got[1], details=ask))
@@ -270,15 +269,15 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
              f"already finalized (cluster version {release.cluster_version})" in said and "not finalized" not in said, said)
     check_sample(listeners_of(cluster), release, "cluster")
     cli.call("topic", "create", traffic.TOPIC, "--partitions", "3")
-    older = types.SimpleNamespace(cli=programs.CommandLine(previous or binaries, 1))
-    older.cli.environment = cli.environment
-    producers = [traffic.Producer(client, work, number) for number, client in enumerate((cluster, older))]
-    consumers = [traffic.Consumer(client, work, "workers", number) for number, client in enumerate((cluster, older))]
+    older = programs.CommandLine(previous or binaries, 1)
+    older.environment = cli.environment
+    producers = [traffic.Producer(client, work, number) for number, client in enumerate((cli, older))]
+    consumers = [traffic.Consumer(client, work, "workers", number) for number, client in enumerate((cli, older))]
     for process in [each.process for each in producers] + [each.process for each in consumers]:
         stack.callback(process.kill)
-    other_protocols = protocol_traffic.Traffic(cluster, stack)
+    other_protocols = protocol_traffic.Traffic(cli, cluster.amqp, cluster.http_addresses(), stack)
     if release.has_kafka:
-        other_protocols.add_kafka(cluster, stack)
+        other_protocols.add_kafka(",".join(cluster.kafka), stack)
     clients: Clients = [*producers, *other_protocols.clients]
     await_confirms(clients)
     if previous:
@@ -290,7 +289,7 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
         producer.end()
         cli.call("verify", "--file", producer.receipts, "--quiet")
     lines = [line for each in producers for line in each.lines]
-    until("everything is acknowledged", lambda: traffic.settled(cluster, "workers"))
+    until("everything is acknowledged", lambda: traffic.settled(cli, "workers"))
     traffic.every_line_once(lines, [line for each in consumers for line in each.end()], "the consumers")
     stored = json.loads(cli.call("audit", traffic.TOPIC, "--deep", "--json").splitlines()[-1])["confirmed"]
     must("every line is stored once", stored == len(lines), (stored, len(lines)))

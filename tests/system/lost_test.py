@@ -14,7 +14,7 @@ import tempfile
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 
 def lines_of(count, name, size=100):
@@ -36,8 +36,8 @@ def listed(directory, name):
 
 def confirmed_by_one(cluster, others, file):
     """@returns receipts that a producer got while the followers were away; it was opened before"""
-    producer = cluster.cli.begin("publish", "fast", "--receipts", file, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
-                                 stderr=subprocess.DEVNULL, text=True)
+    producer = cluster.begin("publish", "fast", "--receipts", file, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL,
+                             stderr=subprocess.DEVNULL, text=True)
 
     def send(lines):
         before = receipts()
@@ -50,7 +50,7 @@ def confirmed_by_one(cluster, others, file):
     try:
         send(["first"])
         for node in others:
-            cluster.do("pause", node)
+            cluster.pause(node)
         return send(lines_of(12_000, "alone", 2_000))  # more than waits in sockets, which the others read later
     finally:
         producer.kill()
@@ -59,40 +59,35 @@ def confirmed_by_one(cluster, others, file):
 
 def a_damaged_copy_is_given_up(binaries, work):
     """It had led a `local` topic, and its last messages are nowhere else."""
-    cluster = Cluster(binaries, work / "cluster")
-    cli = cluster.cli
 
     def part():
-        return cli.objects("partition", "describe", "fast", "0")[0]
-    try:
-        cluster.up("--set", "storage.generation-bytes=1MiB")
-        cli.call("topic", "create", "fast", "--durability", "local")
+        return cluster.objects("partition", "describe", "fast", "0")[0]
+    with a_cluster(binaries, 3, "--storage.generation-bytes=1MiB") as cluster:
+        cluster.call("topic", "create", "fast", "--durability", "local")
         until("it has its replicas", lambda: len(part()["in_sync"]) == 3)
         for number in range(8):
-            publish(cli, "fast", work / f"early-{number}", 300, 1_000)
+            publish(cluster, "fast", work / f"early-{number}", 300, 1_000)
         leader = part()["leader"]
         others = [n for n in "123" if n != leader]
         alone = confirmed_by_one(cluster, others, work / "alone")
-        cluster.do("pause", leader)
+        cluster.pause(leader)
         for node in others:
-            cluster.do("resume", node)
-        cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[int(n) - 1] for n in others)
+            cluster.resume(node)
+        cluster.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[int(n) - 1] for n in others)
         until("another leads", lambda: part()["leader"] in others)
-        cli.call("publish", "fast", lines=["new"])
-        cluster.do("stop", leader)
-        data = cluster.directory / f"node-{leader}"
+        cluster.call("publish", "fast", lines=["new"])
+        cluster.stop(leader)
+        data = cluster.data(leader)
         shutil.rmtree(programs.generations(data)[1])
-        cluster.do("start", leader)
+        cluster.start(leader)
         until("it follows, with another copy", lambda: len(part()["in_sync"]) == 3)
-        _, said = cli.try_call("verify", "--file", work / "alone", "--json")
+        _, said = cluster.try_call("verify", "--file", work / "alone", "--json")
         lost = {each["receipt"] for each in map(json.loads, said.splitlines())
                 if each.get("verdict", "in-log") not in ("in-log", "dropped")}
         found, _ = listed(data, "fast-0")
         must("messages were lost with it", lost <= set(alone) and len(lost) > 100, len(lost))
         must("all of them are listed", lost <= set(found), (len(lost), len(found)))
         say(f"a damaged copy: what it alone had is listed, {len(lost)} messages")
-    finally:
-        cluster.end_if_alive()
 
 
 def the_only_copy_is_damaged(binaries, work):

@@ -7,12 +7,11 @@ Example: tests/system/node_life_test.py --bin build/release/apps
 import contextlib
 import pathlib
 import sys
-import tempfile
 
 sys.dont_write_bytecode = True
-from protocol_traffic import Client, Traffic, http_addresses  # noqa: E402
+from protocol_traffic import Client, Traffic  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import Cluster, a_cluster  # noqa: E402
 from support.programs import CommandLine, ask_http, parse_bin  # noqa: E402
 
 OLD, NEW = "123", "456"
@@ -45,55 +44,53 @@ def publish_native(cli: CommandLine, client: Client) -> None:
 
 
 def drained_nodes_get_nothing(cluster: Cluster) -> None:
-    cli = cluster.cli
-    until("all nodes are listed", lambda: len(states(cli)) == 6)
+    until("all nodes are listed", lambda: len(states(cluster)) == 6)
     for node in NEW:
-        cli.call("node", "drain", node)
-    cli.call("topic", "create", "orders", "--partitions", "6")
-    cli.call("group", "set", "orders", "billing")
-    cli.call("rebalance")
-    must("only active nodes have replicas", hosts(cli) == set(OLD), hosts(cli))
-    status, said = cli.try_call("partition", "move", "orders", "0", "--to", "1,2,4")
+        cluster.call("node", "drain", node)
+    cluster.call("topic", "create", "orders", "--partitions", "6")
+    cluster.call("group", "set", "orders", "billing")
+    cluster.call("rebalance")
+    must("only active nodes have replicas", hosts(cluster) == set(OLD), hosts(cluster))
+    status, said = cluster.try_call("partition", "move", "orders", "0", "--to", "1,2,4")
     must("a move to a draining node is refused", status == 1 and "waybill node activate 4" in said, said)
-    status, said = cli.try_call("node", "remove", "1")
-    must("a removal without a target is refused", status == 1 and states(cli)["1"] == "active", said)
+    status, said = cluster.try_call("node", "remove", "1")
+    must("a removal without a target is refused", status == 1 and states(cluster)["1"] == "active", said)
     say("drained nodes get no replicas")
 
 
 def move_under_traffic(cluster: Cluster, stack: contextlib.ExitStack, work: pathlib.Path) -> None:
-    cli = cluster.cli
-    traffic = Traffic(cluster, stack)
-    traffic.add_kafka(cluster, stack)
-    native = Client([""], lambda client, _: publish_native(cli, client))
+    traffic = Traffic(cluster, list(cluster.addresses("amqp").values()), list(cluster.addresses("http").values()), stack)
+    traffic.add_kafka(cluster.kafka, stack)
+    native = Client([""], lambda client, _: publish_native(cluster, client))
     stack.callback(native.is_ending.set)
     clients = [*traffic.clients, native]
     await_confirms(clients)
     for node in NEW:
-        cli.call("node", "activate", node)
-    cli.call("node", "remove", "1")
-    cluster.do("stop", "1")
-    cluster.do("stop", "2")  # as if its machine had died
+        cluster.call("node", "activate", node)
+    cluster.call("node", "remove", "1")
+    cluster.stop("1")
+    cluster.stop("2")  # as if its machine had died
     until("node 2 leads nothing", lambda: all(each["state"] == "leading" and each["leader"] != "2"
-                                              for each in cli.objects("partition", "list")))
-    cli.call("node", "remove", "2")
-    cli.call("node", "remove", "3")
-    must("a removed node is listed while it runs", states(cli)["3"] == "removed", states(cli))
-    cluster.do("stop", "3")
-    until("the old nodes are forgotten", lambda: states(cli) == dict.fromkeys(NEW, "active"))
-    must("the new nodes have every replica", hosts(cli) == set(NEW), hosts(cli))
+                                              for each in cluster.objects("partition", "list")))
+    cluster.call("node", "remove", "2")
+    cluster.call("node", "remove", "3")
+    must("a removed node is listed while it runs", states(cluster)["3"] == "removed", states(cluster))
+    cluster.stop("3")
+    until("the old nodes are forgotten", lambda: states(cluster) == dict.fromkeys(NEW, "active"))
+    must("the new nodes have every replica", hosts(cluster) == set(NEW), hosts(cluster))
     for node in NEW:
-        await_healthy(cli)
-        cluster.do("stop", node)
-        cluster.do("start", node)
+        await_healthy(cluster)
+        cluster.stop(node)
+        cluster.start(node)
         await_confirms(clients)
     native.end()
     confirmed = traffic.end(work) + len(native.bodies)
-    consumed = cli.call("consume", "orders", "--group", "billing", "--idle-exit", "2s").splitlines()
+    consumed = cluster.call("consume", "orders", "--group", "billing", "--idle-exit", "2s").splitlines()
     must("every native message is there", set(native.bodies) <= set(consumed))
-    await_healthy(cli)
-    until("no alarm is left", lambda: cli.try_call("alarms")[0] == 0, details=lambda: cli.try_call("alarms")[1])
-    cli.call("audit", "--deep")
-    for address in http_addresses(cluster)[-3:]:
+    await_healthy(cluster)
+    until("no alarm is left", lambda: cluster.try_call("alarms")[0] == 0, details=lambda: cluster.try_call("alarms")[1])
+    cluster.call("audit", "--deep")
+    for address in [cluster.nodes[node].http for node in NEW]:
         down = [line for line in ask_http(address, "/metrics")[1].splitlines()
                 if line.startswith("waybill_peer_reachable") and line.endswith(" 0")]
         must("the metrics miss no node", not down, down)
@@ -101,49 +98,40 @@ def move_under_traffic(cluster: Cluster, stack: contextlib.ExitStack, work: path
 
 
 def the_last_replica_stays(cluster: Cluster) -> None:
-    cli = cluster.cli
-    cli.call("topic", "create", "single", "--replicas", "1", "--allow-single-replica")
-    cli.call("publish", "single", lines=["only here"])
-    (node,) = hosts(cli, "single")
-    cluster.do("stop", node)
-    until("it has no leader", lambda: cli.objects("partition", "list", "single")[0]["state"] != "leading")
-    status, said = cli.try_call("node", "remove", node, "--fewer-replicas")
-    must("the node stays", status == 1 and "last replica" in said and states(cli)[node] == "active", said)
+    cluster.call("topic", "create", "single", "--replicas", "1", "--allow-single-replica")
+    cluster.call("publish", "single", lines=["only here"])
+    (node,) = hosts(cluster, "single")
+    cluster.stop(node)
+    until("it has no leader", lambda: cluster.objects("partition", "list", "single")[0]["state"] != "leading")
+    status, said = cluster.try_call("node", "remove", node, "--fewer-replicas")
+    must("the node stays", status == 1 and "last replica" in said and states(cluster)[node] == "active", said)
     say("a node with the last replica of a partition is not removed")
 
 
 def an_unlisted_node_is_removed(cluster: Cluster) -> None:
     """Release 0.2.0 leaves a drained node so: only the markers still count it."""
-    cli = cluster.cli
-    until("all nodes are listed", lambda: len(states(cli)) == 3)
-    cli.call("amqp", "declare", "exchange", "events")
-    cluster.do("stop", "3")
+    until("all nodes are listed", lambda: len(states(cluster)) == 3)
+    cluster.call("amqp", "declare", "exchange", "events")
+    cluster.stop("3")
     for node in "12":
-        cluster.do("stop", node)
-        cluster.do("start", node)
-    until("it is not listed", lambda: set(states(cli)) == {"1", "2"})
-    status, said = cli.try_call("node", "remove", "4")
+        cluster.stop(node)
+        cluster.start(node)
+    until("it is not listed", lambda: set(states(cluster)) == {"1", "2"})
+    status, said = cluster.try_call("node", "remove", "4")
     must("a name that no node has had is refused", status == 1 and "has no node" in said, said)
-    cli.call("node", "remove", "3")
-    cluster.do("start", "3")
-    until("it is removed when it returns", lambda: states(cli).get("3") == "removed")
+    cluster.call("node", "remove", "3")
+    cluster.start("3")
+    until("it is removed when it returns", lambda: states(cluster).get("3") == "removed")
     say("a node that is no longer listed can be removed")
 
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-node-life-") as folder, contextlib.ExitStack() as stack:
-        cluster = Cluster(binaries, pathlib.Path(folder) / "cluster")
-        stack.callback(cluster.end_if_alive, 2)
-        cluster.up()
+    with a_cluster(binaries) as cluster:
         an_unlisted_node_is_removed(cluster)
-    with tempfile.TemporaryDirectory(prefix="waybill-node-life-") as folder, contextlib.ExitStack() as stack:
-        work = pathlib.Path(folder)
-        cluster = Cluster(binaries, work / "cluster")
-        stack.callback(cluster.end_if_alive, 2)
-        cluster.up("--nodes", "6")
+    with a_cluster(binaries, 6) as cluster, contextlib.ExitStack() as stack:
         drained_nodes_get_nothing(cluster)
-        move_under_traffic(cluster, stack, work)
+        move_under_traffic(cluster, stack, cluster.work)
         the_last_replica_stays(cluster)
 
 

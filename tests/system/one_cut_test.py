@@ -19,7 +19,7 @@ sys.dont_write_bytecode = True
 from protocol_traffic import Client  # noqa: E402
 from release_samples import channel_to  # noqa: E402
 from support.checks import TIMEOUT, must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import Cluster  # noqa: E402
 from support.programs import CommandLine, Node, free_port, parse_bin  # noqa: E402
 
 QUEUES = ["ring-a", "ring-b", "ring-c"]  # each forwards its dead letters to the next, so every order is the wrong one
@@ -88,20 +88,18 @@ def check(binaries: pathlib.Path, data: pathlib.Path, report: Any, confirmed: di
 
 def the_target_cannot_be_read(binaries: pathlib.Path, work: pathlib.Path, stack: contextlib.ExitStack) -> None:
     """The messages have left their source, and their target has lost its only node before the backup reads it."""
-    cluster = Cluster(binaries, work / "cluster")
-    stack.callback(cluster.end_if_alive, 2)
-    cluster.up()
-    cli, lines = cluster.cli, [f"line {number}" for number in range(20)]
-    cli.call("topic", "create", "source", "--partitions", "1")
-    cli.call("topic", "create", "target", "--partitions", "1", "--replicas", "1", "--allow-single-replica")
-    cli.call("group", "set", "source", "mover")
-    cli.call("publish", "source", lines=lines)
-    cli.call("backup", "run", work / "archive")
-    cli.call("copy", "source", "target", "--group", "mover")
-    cluster.do("stop", cli.objects("partition", "list", "target")[0]["leader"])
-    must("the backup is incomplete", cli.try_call("--timeout", "12s", "backup", "run", work / "archive")[0] == 1)
+    cluster = stack.enter_context(Cluster(binaries, work))
+    lines = [f"line {number}" for number in range(20)]
+    cluster.call("topic", "create", "source", "--partitions", "1")
+    cluster.call("topic", "create", "target", "--partitions", "1", "--replicas", "1", "--allow-single-replica")
+    cluster.call("group", "set", "source", "mover")
+    cluster.call("publish", "source", lines=lines)
+    cluster.call("backup", "run", work / "archive")
+    cluster.call("copy", "source", "target", "--group", "mover")
+    cluster.stop(cluster.objects("partition", "list", "target")[0]["leader"])
+    must("the backup is incomplete", cluster.try_call("--timeout", "12s", "backup", "run", work / "archive")[0] == 1)
     must("the restore names what it leaves out",
-         "--partial" in cli.call("restore", work / "archive", "--into", work / "restored"))
+         "--partial" in cluster.call("restore", work / "archive", "--into", work / "restored"))
     port = free_port()
     node = Node(binaries, work / "restored", port, work / "restored.log")
     node.start()

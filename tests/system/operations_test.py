@@ -5,17 +5,15 @@ leaders that come back, and one that is made by force.
 Example: tests/system/operations_test.py --bin build/release/apps
 """
 import json
-import pathlib
 import shutil
 import subprocess
 import sys
-import tempfile
 import threading
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 NODES = ["1", "2", "3"]
 
@@ -50,207 +48,197 @@ def partitions(cli, topic, *words):
 
 
 def everybody_tells_the_same(cluster):
-    cli = cluster.cli
-    cli.call("topic", "create", "orders", "--partitions", "6", "--replicas", "2", "--min-in-sync", "1")
+    cluster.call("topic", "create", "orders", "--partitions", "6", "--replicas", "2", "--min-in-sync", "1")
     for server in cluster.servers:
-        listed = {each["node"]: each for each in cli.objects("--server", server, "node", "list")}
+        listed = {each["node"]: each for each in cluster.objects("--server", server, "node", "list")}
         must("every node lists all of them", sorted(listed) == NODES
              and all(each["state"] == "up" for each in listed.values()), listed)
         must("with what they have", sum(each["replicas"] for each in listed.values()) == 12
              and sum(each["leaders"] for each in listed.values()) == 6, listed)
-        found = partitions(cli, "orders", "--server", server)
+        found = partitions(cluster, "orders", "--server", server)
         must("and every partition, led by one that is in sync",
              len(found) == 6 and all(p["leader"] in p["in_sync"] for p in found.values()), found)
-    until("all is well, as soon as the followers have joined", lambda: cli.try_call("cluster", "status")[0] == 0)
+    until("all is well, as soon as the followers have joined", lambda: cluster.try_call("cluster", "status")[0] == 0)
     say("node list, partition describe, cluster status: the same from every node")
 
 
 def partitions_move(cluster):
-    cli = cluster.cli
     for server in cluster.servers:
-        now = partitions(cli, "orders")[0]
+        now = partitions(cluster, "orders")[0]
         there = next(n for n in NODES if n not in now["replicas"])
         for nodes in ([there, now["leader"]], now["replicas"]):  # there, and back
-            moved = cli.objects("--server", server, "partition", "move", "orders", "0", "--to", ",".join(nodes))[0]
+            moved = cluster.objects("--server", server, "partition", "move", "orders", "0", "--to", ",".join(nodes))[0]
             must("it is where it was sent, led by the first", (moved["replicas"], sorted(moved["in_sync"]), moved["leader"])
                  == (nodes, sorted(nodes), nodes[0]), moved)
     for words, wanted in ((("0", "--to", "1,9"), "no live node"), (("0", "--to", "1,1"), "only one replica"),
                           (("6", "--to", "1,2"), "partitions 0 to 5")):
-        status, said = cli.try_call("partition", "move", "orders", *words)
+        status, said = cluster.try_call("partition", "move", "orders", *words)
         must("what cannot be is refused, with the reason", status == 1 and wanted in said, (status, said))
     say("partition move: asked at any node, there and back")
 
 
 def a_node_is_emptied(cluster, work):
     """What it had is gone from its disk as well, and comes back when load is evened."""
-    cli = cluster.cli
-    cli.call("node", "drain", "3")
-    found = partitions(cli, "orders").values()
+    cluster.call("node", "drain", "3")
+    found = partitions(cluster, "orders").values()
     must("it has nothing any more", not any("3" in p["replicas"] + p["in_sync"] + [p["leader"]] for p in found), found)
-    cluster.do("stop", "3")
+    cluster.stop("3")
     must("nobody misses it", all(p["state"] == "leading" and len(p["in_sync"]) == 2
-                                 for p in partitions(cli, "orders").values()))
-    cluster.do("start", "3")
+                                 for p in partitions(cluster, "orders").values()))
+    cluster.start("3")
 
     def has_no_copies():
-        cluster.do("stop", "3")
-        shutil.copytree(cluster.directory / "node-3", work / "read", dirs_exist_ok=True)
+        cluster.stop("3")
+        shutil.copytree(cluster.data("3"), work / "read", dirs_exist_ok=True)
         _, copies, faults = programs.read_directory(work / "read")
         shutil.rmtree(work / "read")
-        cluster.do("start", "3")
+        cluster.start("3")
         must("its store is sound", not faults, faults)
         return not copies
     until("its copies are deleted", has_no_copies)
-    cli.call("rebalance")
-    must("a draining node gets nothing", not any("3" in p["replicas"] for p in partitions(cli, "orders").values()))
-    cli.call("node", "activate", "3")
-    cli.call("rebalance")
-    listed = {each["node"]: each for each in cli.objects("node", "list")}
+    cluster.call("rebalance")
+    must("a draining node gets nothing", not any("3" in p["replicas"] for p in partitions(cluster, "orders").values()))
+    cluster.call("node", "activate", "3")
+    cluster.call("rebalance")
+    listed = {each["node"]: each for each in cluster.objects("node", "list")}
     must("load is even", all((each["leaders"], each["replicas"]) == (2, 4) for each in listed.values()), listed)
-    must("a second time nothing moves", cli.objects("rebalance")[0]["partitions"] == 0)
+    must("a second time nothing moves", cluster.objects("rebalance")[0]["partitions"] == 0)
     say("node drain, rebalance: a node goes empty, and gets its part again")
 
 
 def what_lacks_its_beginning_moves(cluster):
     """Whose early entries are dropped comes as a checkpoint; nobody publishes anything that would push it along."""
-    cli = cluster.cli
-    cli.call("topic", "create", "settled", "--replicas", "2", "--min-in-sync", "1")
-    cli.call("publish", "settled", lines=[f"{i:01000}" for i in range(12_000)])
-    cli.call("consume", "settled", "--group", "reader", "--max", "11990", "--idle-exit", "5")
+    cluster.call("topic", "create", "settled", "--replicas", "2", "--min-in-sync", "1")
+    cluster.call("publish", "settled", lines=[f"{i:01000}" for i in range(12_000)])
+    cluster.call("consume", "settled", "--group", "reader", "--max", "11990", "--idle-exit", "5")
     # Not all of it: a part of the journal in which much of another topic lives is kept.
-    until("most of it is dropped", lambda: cli.objects("topic", "describe", "settled")[0]["held_messages"] < 6_000)
-    before = partitions(cli, "settled")[0]["replicas"]
+    until("most of it is dropped", lambda: cluster.objects("topic", "describe", "settled")[0]["held_messages"] < 6_000)
+    before = partitions(cluster, "settled")[0]["replicas"]
     there = next(n for n in NODES if n not in before)
-    cli.call("partition", "move", "settled", "0", "--to", f"{there},{before[1]}", "--within", "60")
-    cluster.do("stop", before[1])
-    came = cli.call("consume", "settled", "--group", "reader", "--idle-exit", "3").splitlines()
+    cluster.call("partition", "move", "settled", "0", "--to", f"{there},{before[1]}", "--within", "60")
+    cluster.stop(before[1])
+    came = cluster.call("consume", "settled", "--group", "reader", "--idle-exit", "3").splitlines()
     must("what was not settled is there", [int(line) for line in came] == list(range(11_990, 12_000)), len(came))
-    cluster.do("start", before[1])
+    cluster.start(before[1])
     say("partition move: a replica that begins with a checkpoint")
 
 
 def leaders_come_back(cluster):
     """By themselves, a while after their node has."""
-    cli = cluster.cli
 
     def all_are_home():
-        return all(p["leader"] == p["replicas"][0] for p in partitions(cli, "orders").values())
+        return all(p["leader"] == p["replicas"][0] for p in partitions(cluster, "orders").values())
     until("every partition is led by its preferred node", all_are_home)
-    cluster.do("kill", "1")
+    cluster.kill("1")
     until("others lead", lambda: all(p["state"] == "leading" and p["leader"] != "1"
-                                     for p in partitions(cli, "orders").values()))
+                                     for p in partitions(cluster, "orders").values()))
+    cluster.start("1")
     until("its leaders are back", all_are_home)
     say("a killed node gets back what it led")
 
 
 def everything_is_there(cluster, producer):
-    cli = cluster.cli
     producer.end()
-    came = cli.call("consume", "orders", "--group", "reader", "--idle-exit", "3").splitlines()
+    came = cluster.call("consume", "orders", "--group", "reader", "--idle-exit", "3").splitlines()
     must("every line is there, once", sorted(came) == sorted(f"line {i}" for i in range(producer.lines)),
          f"{producer.lines} lines were sent, {len(came)} came, {len(set(came))} different")
-    summary = cli.objects("verify", "--file", producer.receipts)[-1]
+    summary = cluster.objects("verify", "--file", producer.receipts)[-1]
     must("and every receipt is proved", summary["not_proved"] == 0, summary)
     say(f"{producer.lines} lines published meanwhile: none is missing, none came twice, no error at the producer")
 
 
 def listed(cluster, node, name):
     """The receipts of what the node has given up."""
-    return (cluster.directory / f"node-{node}" / "lost-receipts" / name).read_text().split()
+    return (cluster.data(node) / "lost-receipts" / name).read_text().split()
 
 
-def a_leader_by_force(cluster, leaves="stop", comes_back="start"):
+def a_leader_by_force(cluster, leave):
     """One replica alone confirmed the last messages, and does not come back in time."""
-    cli = cluster.cli
-    cli.call("topic", "create", "risky", "--replicas", "2", "--min-in-sync", "1")
-    first, second = partitions(cli, "risky")[0]["replicas"]
-    kept = cluster.directory / "kept"
-    cli.call("publish", "risky", "--receipts", kept, lines=["kept"])
-    status, said = cli.try_call("partition", "force-leader", "risky", "0", second, "--yes-lose-data")
+    cluster.call("topic", "create", "risky", "--replicas", "2", "--min-in-sync", "1")
+    first, second = partitions(cluster, "risky")[0]["replicas"]
+    kept = cluster.work / "kept"
+    cluster.call("publish", "risky", "--receipts", kept, lines=["kept"])
+    status, said = cluster.try_call("partition", "force-leader", "risky", "0", second, "--yes-lose-data")
     must("nobody is forced while there is a leader", status == 1 and "no need to force a leader" in said, (status, said))
-    cluster.do("stop", second)
-    until("the other one is alone", lambda: partitions(cli, "risky")[0]["in_sync"] == [first])
-    cli.call("publish", "risky", lines=["lost"] * 3)
-    cluster.do(leaves, first)
-    cluster.do("start", second)
+    cluster.stop(second)
+    until("the other one is alone", lambda: partitions(cluster, "risky")[0]["in_sync"] == [first])
+    cluster.call("publish", "risky", lines=["lost"] * 3)
+    leave(first)
+    cluster.start(second)
     third = next(n for n in NODES if n not in (first, second))
-    cli.environment["WAYBILL_SERVERS"] = cluster.servers[int(third) - 1]  # which has no replica of it
-    until("nobody leads", lambda: partitions(cli, "risky")[0]["state"] == "offline")
-    status, said = cli.try_call("verify", "--file", kept)
+    cluster.environment["WAYBILL_SERVERS"] = cluster.servers[int(third) - 1]  # which has no replica of it
+    until("nobody leads", lambda: partitions(cluster, "risky")[0]["state"] == "offline")
+    status, said = cluster.try_call("verify", "--file", kept)
     must("a receipt is proved by the copy that can be reached", status == 0 and "in-log" in said, (status, said))
-    status, said = cli.try_call("cluster", "status")
+    status, said = cluster.try_call("cluster", "status")
     must("the cluster is not well", status == 1 and "Offline partitions" in said and "risky/0" in said, (status, said))
 
     def is_alarmed():
-        return "partition-offline (risky/0)" in programs.in_one_line(cli.try_call("cluster", "status")[1])
+        return "partition-offline (risky/0)" in programs.in_one_line(cluster.try_call("cluster", "status")[1])
     until("an alarm tells it", is_alarmed)
-    status, said = cli.try_call("partition", "force-leader", "risky", "0", second)
+    status, said = cluster.try_call("partition", "force-leader", "risky", "0", second)
     must("it wants to be typed out", status == 2 and "--yes-lose-data" in said, (status, said))
-    forced = cli.objects("partition", "force-leader", "risky", "0", second, "--yes-lose-data")[0]
+    forced = cluster.objects("partition", "force-leader", "risky", "0", second, "--yes-lose-data")[0]
     must("it says where the log ends", forced["leader"] == second and forced["last_index"] > 0 and
          forced["next_offset"] == 1, forced)
-    until("it leads", lambda: partitions(cli, "risky")[0]["leader"] == second)
+    until("it leads", lambda: partitions(cluster, "risky")[0]["leader"] == second)
     until("the alarm is taken back", lambda: not is_alarmed())
-    cli.call("publish", "risky", lines=["new"])
-    cluster.do(comes_back, first)
+    cluster.call("publish", "risky", lines=["new"])
+    cluster.kill(first)
+    cluster.start(first)
     until("the former leader follows",
-          lambda: sorted(partitions(cli, "risky")[0]["in_sync"]) == sorted([first, second]))
-    came = cli.call("consume", "risky", "--group", "reader", "--idle-exit", "2").splitlines()
+          lambda: sorted(partitions(cluster, "risky")[0]["in_sync"]) == sorted([first, second]))
+    came = cluster.call("consume", "risky", "--group", "reader", "--idle-exit", "2").splitlines()
     must("what was confirmed without the new leader is gone", came == ["kept", "new"], came)
     gone = listed(cluster, first, "risky-0")
-    status, said = cli.try_call("verify", *gone)
+    status, said = cluster.try_call("verify", *gone)
     must("its receipts are listed where it was", len(gone) == 3 and status == 1 and "0 receipts verified, 3 not" in said,
          (gone, said))
-    cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers)
-    say(f"partition force-leader ({leaves}, {comes_back}): says what it costs, and the others follow")
+    cluster.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers)
+    say(f"partition force-leader ({leave.__name__}): says what it costs, and the others follow")
 
 
-def a_leader_by_force_after_a_crash(binaries, work):
+def a_leader_by_force_after_a_crash(binaries):
     """The former leader has written no checkpoint that knows the last messages as committed."""
-    cluster = Cluster(binaries, work / "crash")
-    try:
-        cluster.up()
-        a_leader_by_force(cluster, "pause", "kill")
-    finally:
-        cluster.end_if_alive()
+    with a_cluster(binaries) as cluster:
+        a_leader_by_force(cluster, cluster.pause)
 
 
 def a_local_topic(cluster, work):
     """Confirms do not wait for followers; what they have not got when the leader goes is lost, and nothing else."""
-    cli = cluster.cli
-    cli.call("topic", "create", "fast", "--durability", "local")
-    until("it has its replicas", lambda: len(partitions(cli, "fast")[0]["in_sync"]) == 3)
-    must("the topic says how it confirms", cli.objects("topic", "describe", "fast")[0]["durability"] == "local"
-         and "a failover can lose the latest messages" in cli.call("topic", "describe", "fast"))
-    leader = partitions(cli, "fast")[0]["leader"]
+    cluster.call("topic", "create", "fast", "--durability", "local")
+    until("it has its replicas", lambda: len(partitions(cluster, "fast")[0]["in_sync"]) == 3)
+    must("the topic says how it confirms", cluster.objects("topic", "describe", "fast")[0]["durability"] == "local"
+         and "a failover can lose the latest messages" in cluster.call("topic", "describe", "fast"))
+    leader = partitions(cluster, "fast")[0]["leader"]
     followers = [n for n in NODES if n != leader]
     receipts = work / "fast-receipts"
-    producer = Producer(cli, "fast", receipts)
+    producer = Producer(cluster, "fast", receipts)
 
     def confirmed():
         return len(receipts.read_text().splitlines()) if receipts.exists() else 0
     until("lines are confirmed", confirmed)
     for node in followers:
-        cluster.do("pause", node)
+        cluster.pause(node)
     before = producer.lines
     until("they are without the followers as well", lambda: confirmed() > before + 100)
-    cluster.do("pause", leader)
+    cluster.pause(leader)
     for node in followers:
-        cluster.do("resume", node)
-    cli.environment["WAYBILL_SERVERS"] = cluster.servers[int(followers[0]) - 1]
-    until("another node leads", lambda: partitions(cli, "fast")[0]["leader"] in followers)
+        cluster.resume(node)
+    cluster.environment["WAYBILL_SERVERS"] = cluster.servers[int(followers[0]) - 1]
+    until("another node leads", lambda: partitions(cluster, "fast")[0]["leader"] in followers)
     last = producer.lines
     until("the producer goes on there", lambda: confirmed() > last)
-    cluster.do("resume", leader)
-    cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers)
-    until("the former leader follows", lambda: len(partitions(cli, "fast")[0]["in_sync"]) == 3)
+    cluster.resume(leader)
+    cluster.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers)
+    until("the former leader follows", lambda: len(partitions(cluster, "fast")[0]["in_sync"]) == 3)
     producer.end()
-    came = cli.call("consume", "fast", "--group", "reader", "--idle-exit", "3").splitlines()
+    came = cluster.call("consume", "fast", "--group", "reader", "--idle-exit", "3").splitlines()
     numbers = [int(line.removeprefix("line ")) for line in came]
     must("in order, and once", numbers == sorted(set(numbers)), numbers)
     must("all is there from the new leader on", numbers[-(producer.lines - last):] == list(range(last, producer.lines)),
          (last, producer.lines, numbers))
-    _, said = cli.try_call("verify", "--file", receipts, "--json")
+    _, said = cluster.try_call("verify", "--file", receipts, "--json")
     *each, summary = map(json.loads, said.splitlines())
     lost = summary["not_proved"]
     must("receipts tell what is lost", lost == producer.lines - len(numbers), (lost, producer.lines, len(numbers)))
@@ -261,28 +249,24 @@ def a_local_topic(cluster, work):
 
 def main():
     binaries = programs.parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-operations-") as directory:
-        work = pathlib.Path(directory)
-        cluster = Cluster(binaries, work / "cluster")
-        producer = None
+    with a_cluster(binaries, 3, "--partitions.checkpoint-interval=200ms", "--storage.generation-bytes=1MiB",
+                   "--storage.history-bytes=0") as cluster:
+        work, producer = cluster.work, None
         try:
-            cluster.up("--set", "partitions.checkpoint-interval=200ms", "--set", "storage.generation-bytes=1MiB",
-                       "--set", "storage.history-bytes=0")
             everybody_tells_the_same(cluster)
-            producer = Producer(cluster.cli, "orders", work / "receipts")
+            producer = Producer(cluster, "orders", work / "receipts")
             partitions_move(cluster)
             a_node_is_emptied(cluster, work)
             what_lacks_its_beginning_moves(cluster)
             leaders_come_back(cluster)
             everything_is_there(cluster, producer)
-            a_leader_by_force(cluster)
+            a_leader_by_force(cluster, cluster.stop)
             a_local_topic(cluster, work)
         finally:
             if producer:
                 producer.ending.set()
                 producer.process.kill()
-            cluster.end_if_alive()
-        a_leader_by_force_after_a_crash(binaries, work)
+    a_leader_by_force_after_a_crash(binaries)
 
 
 if __name__ == "__main__":

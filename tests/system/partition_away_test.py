@@ -6,15 +6,13 @@ Example: tests/system/partition_away_test.py --bin build/release/apps
 """
 import contextlib
 import json
-import pathlib
 import signal
 import sys
-import tempfile
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import EVERYBODY, Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 TOPIC, BULK = "orders", "bulk"
 PARTITIONS = 6
@@ -79,50 +77,44 @@ def short_timeouts_stop_nobody(cli, work, node, lines):
 
 def main():
     binaries = programs.parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-away-") as directory, contextlib.ExitStack() as stack:
-        work = pathlib.Path(directory)
-        cluster = Cluster(binaries, work / "cluster")
-        cli = cluster.cli
-        try:
-            cluster.up()
-            for topic in (TOPIC, BULK):
-                cli.call("topic", "create", topic, "--partitions", str(PARTITIONS), "--replicas", "2")
-            cli.call("group", "set", TOPIC, "early")
-            # It settles nothing. So what `early` has read is still there for a group that begins later.
-            cli.call("group", "set", TOPIC, "archive")
-            until("every partition has its two replicas", lambda: whole(cli))
-            before = [f"before {i}" for i in range(600)]
-            cli.call("publish", TOPIC, "--key-field", "2", "--separator", " ", lines=before)
-            node = next(name for name in EVERYBODY[1:]
-                        if 0 < sum(name in each["replicas"] for each in partitions(cli)) < PARTITIONS)
-            away = {each["partition"] for each in partitions(cli) if node in each["replicas"]}
-            with open(work / "lonely", "wb") as to:
-                lonely = cli.begin("--server", cluster.servers[int(node) - 1], "consume", TOPIC, "--group", "lonely", stdout=to)
-            stack.callback(lonely.kill)
-            until("it consumes", lambda: (work / "lonely").stat().st_size > 0)
-            cluster.do("stop", node)
-            readers, taken = others_go_on(cli, work, away, stack)
-            short_timeouts_stop_nobody(cli, work, node, before[:60])
-            cli.call("publish", TOPIC, lines=["after the stop"])
-            until("a consumer with only that node's address has turned to another",
-                  lambda: "after the stop" in (work / "lonely").read_text())
+    with a_cluster(binaries) as cluster, contextlib.ExitStack() as stack:
+        work = cluster.work
+        for topic in (TOPIC, BULK):
+            cluster.call("topic", "create", topic, "--partitions", str(PARTITIONS), "--replicas", "2")
+        cluster.call("group", "set", TOPIC, "early")
+        # It settles nothing. So what `early` has read is still there for a group that begins later.
+        cluster.call("group", "set", TOPIC, "archive")
+        until("every partition has its two replicas", lambda: whole(cluster))
+        before = [f"before {i}" for i in range(600)]
+        cluster.call("publish", TOPIC, "--key-field", "2", "--separator", " ", lines=before)
+        node = next(name for name in cluster.nodes
+                    if 0 < sum(name in each["replicas"] for each in partitions(cluster)) < PARTITIONS)
+        away = {each["partition"] for each in partitions(cluster) if node in each["replicas"]}
+        with open(work / "lonely", "wb") as to:
+            lonely = cluster.begin("--server", cluster.servers[int(node) - 1], "consume", TOPIC, "--group", "lonely", stdout=to)
+        stack.callback(lonely.kill)
+        until("it consumes", lambda: (work / "lonely").stat().st_size > 0)
+        cluster.stop(node)
+        readers, taken = others_go_on(cluster, work, away, stack)
+        short_timeouts_stop_nobody(cluster, work, node, before[:60])
+        cluster.call("publish", TOPIC, lines=["after the stop"])
+        until("a consumer with only that node's address has turned to another",
+              lambda: "after the stop" in (work / "lonely").read_text())
 
-            status, said = cli.try_call("publish", TOPIC, "--key-field", "2", "--separator", " ",
+        status, said = cluster.try_call("publish", TOPIC, "--key-field", "2", "--separator", " ",
                                         "--delivery-timeout", "5s", lines=before)
-            must("messages whose partition is away are not confirmed, and it is named",
-                 status != 0 and any(f"{TOPIC}/{each}" in said for each in away), (status, said))
-            say("a message with a key waits for its own partition, and the error names it")
+        must("messages whose partition is away are not confirmed, and it is named",
+             status != 0 and any(f"{TOPIC}/{each}" in said for each in away), (status, said))
+        say("a message with a key waits for its own partition, and the error names it")
 
-            cluster.do("start", node)
-            for each in taken:
-                until("what was away comes when it is back",
-                      lambda each=each: set(before) <= set(each.read_text().splitlines()))
-            say("both consumers have all of it, without being started again")
-            for each in readers:
-                each.send_signal(signal.SIGTERM)
-                must("a consumer ends well", each.wait(60) == 0)
-        finally:
-            cluster.end_if_alive(signal.SIGTERM)
+        cluster.start(node)
+        for each in taken:
+            until("what was away comes when it is back",
+                  lambda each=each: set(before) <= set(each.read_text().splitlines()))
+        say("both consumers have all of it, without being started again")
+        for each in readers:
+            each.send_signal(signal.SIGTERM)
+            must("a consumer ends well", each.wait(60) == 0)
 
 
 if __name__ == "__main__":

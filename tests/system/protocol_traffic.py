@@ -14,7 +14,7 @@ import pika  # type: ignore[import]
 from release_samples import channel_to
 from support import kafka_brokers
 from support.checks import must, until
-from support.cluster_up import Cluster
+from support.programs import CommandLine
 
 QUEUE, EXCHANGE, TOPIC, KAFKA_TOPIC = "amqp-jobs", "amqp-work", "http-jobs", "kafka-jobs"
 PAUSE = 0.02  # seconds between two messages, and before the next node is tried
@@ -108,30 +108,24 @@ def consume_kafka(client: Client, address: str) -> None:
                     client.bodies.append(each.value().decode())
 
 
-def http_addresses(cluster: Cluster) -> list[str]:
-    return [each["http_address"] for each in cluster.processes().values() if each["http_address"]]
-
-
 class Traffic:
-    def __init__(self, cluster: Cluster, stack: contextlib.ExitStack) -> None:
-        self.cli = cluster.cli
+    def __init__(self, cli: CommandLine, amqp: list[str], consoles: list[str], stack: contextlib.ExitStack) -> None:
+        self.cli = cli
         self.receipts: list[str] = []
         self.kafka_consumer: Client | None = None
         self.cli.call("topic", "create", TOPIC, "--partitions", "3")
         self.cli.call("group", "set", TOPIC, "workers", "--lease", "3s", "--attempts", "1000")
-        with channel_to(cluster.amqp[0]) as channel:
+        with channel_to(amqp[0]) as channel:
             channel.exchange_declare(EXCHANGE, "direct", durable=True)
             channel.queue_declare(QUEUE, durable=True)
             channel.queue_bind(QUEUE, EXCHANGE, "job")
-        consoles = http_addresses(cluster)
-        self.publishers = [Client(cluster.amqp, publish_amqp), Client(consoles, self.publish_http)]
-        self.consumers = [Client(cluster.amqp[::-1], consume_amqp), Client(consoles[::-1], consume_http)]
+        self.publishers = [Client(amqp, publish_amqp), Client(consoles, self.publish_http)]
+        self.consumers = [Client(amqp[::-1], consume_amqp), Client(consoles[::-1], consume_http)]
         self.clients = self.publishers + self.consumers
         for each in self.clients:
             stack.callback(each.is_ending.set)
 
-    def add_kafka(self, cluster: Cluster, stack: contextlib.ExitStack) -> None:
-        brokers = ",".join(cluster.kafka)
+    def add_kafka(self, brokers: str, stack: contextlib.ExitStack) -> None:
         kafka_brokers.create_topic(brokers, KAFKA_TOPIC, 3)
         publisher, self.kafka_consumer = Client([brokers], publish_kafka), Client([brokers], consume_kafka)
         self.publishers.append(publisher)

@@ -15,7 +15,7 @@ import tempfile
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 # So that what is settled is soon dropped, and only epochs can tell whose place it was.
 FLAGS = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.tail-bytes-max=0",
@@ -117,60 +117,52 @@ def a_topic_is_made_anew(cli, work):
 
 
 def a_cluster_is_put_back(binaries, work):
-    cluster = Cluster(binaries, work / "cluster")
-    cli = cluster.cli
-    nodes = {name: cluster.directory / f"node-{name}" for name in "123"}
-
     def part():
-        return cli.objects("partition", "describe", "orders", "0")[0]
-
-    def all_do(what):
-        for name in nodes:
-            cluster.do(what, name)
-    try:
-        cluster.up()
-        cli.call("topic", "create", "orders")
+        return cluster.objects("partition", "describe", "orders", "0")[0]
+    with a_cluster(binaries) as cluster:
+        nodes = {name: cluster.data(name) for name in cluster.nodes}
+        cluster.call("topic", "create", "orders")
         until("it has its replicas", lambda: len(part()["in_sync"]) == 3)
-        cli.call("publish", "orders", lines=["early"] * 5)
-        all_do("stop")
+        cluster.call("publish", "orders", lines=["early"] * 5)
+        for name in nodes:
+            cluster.stop(name)
         for name, directory in nodes.items():
             shutil.copytree(directory, work / f"backup-{name}")
-        all_do("start")
+        cluster.start()
         until("it leads", lambda: part()["state"] == "leading")
-        cli.call("publish", "orders", "--receipts", work / "late", lines=lines_of("late", 300))
-        cluster.do("stop", "1")  # who leaves the in-sync set has the record say what is committed
+        cluster.call("publish", "orders", "--receipts", work / "late", lines=lines_of("late", 300))
+        cluster.stop("1")  # who leaves the in-sync set has the record say what is committed
         until("it has left", lambda: len(part()["in_sync"]) == 2)
-        all_do("stop")
+        for name in nodes:
+            cluster.stop(name)
         for name, directory in nodes.items():
             shutil.move(directory, work / f"old-{name}")
             shutil.move(work / f"backup-{name}", directory)
-        all_do("start")
+        cluster.start()
         member = until("it is known who was in sync", lambda: part()["in_sync"])[0]
         until("that one has seen what it lacks", lambda: "copy-renewed" in
-              (cluster.directory / f"node-{member}.log").read_text())
+              cluster.nodes[member].log.read_text())
         there = cluster.servers[int(member) - 1]
         until("an alarm tells it", lambda: "discarded: the replica has lost at least entries" in
-              programs.in_one_line(cli.try_call("--server", there, "alarms")[1]))
+              programs.in_one_line(cluster.try_call("--server", there, "alarms")[1]))
         until("the alarm names the cause, and the way out", lambda: re.search(
             "every replica is older than ZooKeeper's record.*force-leader --all",
-            programs.in_one_line(cli.try_call("alarms")[1])))
+            programs.in_one_line(cluster.try_call("alarms")[1])))
         until("so does the description", lambda: "force-leader --all" in part()["detail"])
-        forced = cli.objects("partition", "force-leader", "--all", "--yes-lose-data")[0]
+        forced = cluster.objects("partition", "force-leader", "--all", "--yes-lose-data")[0]
         must("it leads with what the backup has", forced["next_offset"] == 5, forced)
         until("what nobody has any more is told by its range", lambda: "confirmed from offset 5 on" in
-              programs.in_one_line(cli.try_call("--server", there, "alarms")[1]))
+              programs.in_one_line(cluster.try_call("--server", there, "alarms")[1]))
         until("the others follow", lambda: len(part()["in_sync"]) == 3)
-        came = cli.call("consume", "orders", "--group", "reader", "--idle-exit", "2").splitlines()
+        came = cluster.call("consume", "orders", "--group", "reader", "--idle-exit", "2").splitlines()
         must("all of the backup is there", came == ["early"] * 5, came)
-        _, said = cli.try_call("lost", work / "old-1")
+        _, said = cluster.try_call("lost", work / "old-1")
         must("what came later is found in an old directory", [line for line in said.splitlines() if "@" in line] ==
              (work / "late").read_text().split(), said[-500:])
-        cli.call("import", "orders", lines=cli.call("lost", work / "old-1", "--messages", "orders").splitlines())
-        came = cli.call("consume", "orders", "--group", "reader", "--max", "300").splitlines()
+        cluster.call("import", "orders", lines=cluster.call("lost", work / "old-1", "--messages", "orders").splitlines())
+        came = cluster.call("consume", "orders", "--group", "reader", "--max", "300").splitlines()
         must("and can be imported", came == lines_of("late", 300), came[:3])
         say("a cluster was put back: by force it goes on with what the backup has")
-    finally:
-        cluster.end_if_alive()
 
 
 def main():

@@ -12,13 +12,12 @@ import pathlib
 import signal
 import subprocess
 import sys
-import tempfile
 import threading
 import time
 
 sys.dont_write_bytecode = True
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 PRODUCERS = 3
 LINES_AT_ONCE = 20  # every 10 ms, for each producer
@@ -32,8 +31,8 @@ class Producer:
     def __init__(self, cluster, work, number):
         self.name = f"producer-{number}"
         self.receipts = work / f"{self.name}.receipts"
-        self.process = cluster.cli.begin("publish", TOPIC, "--producer", self.name, "--receipts", self.receipts, "--json",
-                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+        self.process = cluster.begin("publish", TOPIC, "--producer", self.name, "--receipts", self.receipts, "--json",
+                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.lines = []
         self.has_enough = threading.Event()
         self.feeder = threading.Thread(target=self.feed)
@@ -67,8 +66,8 @@ class Consumer:
         self.name = f"{group}-{number}"
         self.taken = work / f"{self.name}.taken"
         with open(self.taken, "wb") as to:
-            self.process = cluster.cli.begin("consume", TOPIC, "--group", group, "--name", self.name, stdout=to,
-                                             stderr=subprocess.PIPE, text=True)
+            self.process = cluster.begin("consume", TOPIC, "--group", group, "--name", self.name, stdout=to,
+                                         stderr=subprocess.PIPE, text=True)
 
     def end(self):
         self.process.send_signal(signal.SIGTERM)
@@ -90,19 +89,19 @@ def restart_everybody(cluster, producers, rounds):
     """Between two nodes every producer gets on: nothing waits for the restarts to be over."""
     for _ in range(rounds):
         for node in NODES:
-            for what in ("stop", "start"):
+            for act in (cluster.stop, cluster.start):
                 began = time.monotonic()
-                cluster.do(what, node)
+                act(node)
                 took = time.monotonic() - began
                 before = [p.confirmed() for p in producers]
                 until("every producer gets confirms again",
                       lambda: all(p.confirmed() > seen for p, seen in zip(producers, before)))
-                say(f"{what} {node}: {took:.2f} s; confirms {time.monotonic() - began - took:.2f} s later")
+                say(f"{act.__name__} {node}: {took:.2f} s; confirms {time.monotonic() - began - took:.2f} s later")
             until("its replicas are in sync again", lambda: all_in_sync(cluster))
 
 
 def all_in_sync(cluster):
-    found = json.loads(cluster.cli.call("topic", "describe", TOPIC, "--json"))
+    found = json.loads(cluster.call("topic", "describe", TOPIC, "--json"))
     return all(len(each["in_sync"]) == len(NODES) for each in found["partitions"])
 
 
@@ -115,7 +114,7 @@ def every_line_once(lines, found, whose):
 
 
 def books_balance(cluster, lines):
-    status, books = cluster.cli.audit()
+    status, books = cluster.audit()
     must("the books balance", status == 0, books)
     must("the broker has every line once", sum(each["confirmed"] for each in books.values()) == len(lines),
          (len(lines), books))
@@ -124,14 +123,14 @@ def books_balance(cluster, lines):
 
 
 def settled(cluster, group):
-    _, books = cluster.cli.audit()
+    _, books = cluster.audit()
     return books and all(each["arrived"] == each["acked"] for place in books.values() for each in place["groups"]
                          if each["group"] == group)
 
 
 def restart_under_load(cluster, work, stack, rounds):
-    cluster.cli.call("topic", "create", TOPIC, "--partitions", "4")
-    cluster.cli.call("group", "set", TOPIC, "later")
+    cluster.call("topic", "create", TOPIC, "--partitions", "4")
+    cluster.call("group", "set", TOPIC, "later")
     producers, consumers = at_work(cluster, work, stack)
     until("every producer has confirms", lambda: all(p.confirmed() for p in producers))
     restart_everybody(cluster, producers, rounds)
@@ -141,7 +140,7 @@ def restart_under_load(cluster, work, stack, rounds):
     say(f"{len(lines)} lines, {PRODUCERS} producers: no error, all confirmed")
 
     for each in producers:
-        cluster.cli.call("verify", "--file", each.receipts, "--quiet")
+        cluster.call("verify", "--file", each.receipts, "--quiet")
     receipts = [line for each in producers for line in each.receipts.read_text().splitlines()]
     must("every line has a receipt of its own", len(set(receipts)) == len(lines), (len(set(receipts)), len(lines)))
     say("every receipt verifies")
@@ -150,7 +149,7 @@ def restart_under_load(cluster, work, stack, rounds):
     again = every_line_once(lines, [line for each in consumers for line in each.end()], "the consumers")
     say(f"the consumers had every line; {len(again)} came again")
     books_balance(cluster, lines)
-    kept = cluster.cli.call("consume", TOPIC, "--group", "later", "--max", str(len(lines))).splitlines()
+    kept = cluster.call("consume", TOPIC, "--group", "later", "--max", str(len(lines))).splitlines()
     twice = every_line_once(lines, kept, "who reads it all later")
     must("no line is there twice", not twice and len(kept) == len(lines), twice[:3])
     books_balance(cluster, lines)
@@ -162,14 +161,8 @@ def main():
     parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
     parser.add_argument("--rounds", type=int, default=1, help="how often each node is restarted")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="waybill-rolling-") as directory, contextlib.ExitStack() as stack:
-        work = pathlib.Path(directory)
-        cluster = Cluster(options.bin, work / "cluster")
-        try:
-            cluster.up()
-            restart_under_load(cluster, work, stack, options.rounds)
-        finally:
-            cluster.end_if_alive(signal.SIGTERM)
+    with a_cluster(options.bin) as cluster, contextlib.ExitStack() as stack:
+        restart_under_load(cluster, cluster.work, stack, options.rounds)
 
 
 if __name__ == "__main__":

@@ -10,15 +10,13 @@ leader, and then all balances and is proved.
 Example: tests/system/tampered_replica.py --bin build/release/apps
 """
 import json
-import pathlib
 import re
 import sys
-import tempfile
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 NODES = ["1", "2", "3"]
 
@@ -35,24 +33,23 @@ def deep_audit(cli, *more):
 
 def a_whole_cluster(cluster, work):
     """@returns the receipts of what lies in its log"""
-    cli = cluster.cli
-    cli.call("topic", "create", "orders", "--replicas", "3", "--min-in-sync", "2")
-    cli.call("group", "set", "orders", "readers")
+    cluster.call("topic", "create", "orders", "--replicas", "3", "--min-in-sync", "2")
+    cluster.call("group", "set", "orders", "readers")
     receipts = []
     for part in range(60):  # an entry each, in several generations
-        cli.call("publish", "orders", "--receipts", work / "receipts", "--ledger", work / "till.ledger",
-                 lines=[f"{part} " + 4_000 * "."] * 3)
+        cluster.call("publish", "orders", "--receipts", work / "receipts", "--ledger", work / "till.ledger",
+                     lines=[f"{part} " + 4_000 * "."] * 3)
         receipts += (work / "receipts").read_text().split()
-    cli.call("consume", "orders", "--group", "readers", "--max", "1")
-    until("all three are in sync, and the preferred one leads: it stays so", lambda: len(partition(cli)["in_sync"]) == 3
-          and partition(cli)["leader"] == partition(cli)["replicas"][0])
-    status, found = deep_audit(cli)
+    cluster.call("consume", "orders", "--group", "readers", "--max", "1")
+    until("all three are in sync, and the preferred one leads: it stays so", lambda: len(partition(cluster)["in_sync"]) == 3
+          and partition(cluster)["leader"] == partition(cluster)["replicas"][0])
+    status, found = deep_audit(cluster)
     must("every replica's books balance", status == 0 and sorted(found) == NODES
          and all(each["balances"] and each["confirmed"] == 180 for each in found.values()), found)
-    status, found = deep_audit(cli, "--with", work / "till.ledger")
+    status, found = deep_audit(cluster, "--with", work / "till.ledger")
     must("a producer's ledger is held against its leader's books: a follower may be behind", status == 0
          and len([n for n in NODES if found[n]["ends"]]) == 1, found)
-    said = cli.call("verify", receipts[0])
+    said = cluster.call("verify", receipts[0])
     must("a receipt is proved by all of them", "on 3 of 3 replicas" in said, said)
     say("three replicas: `audit --deep` reads all of them, and they balance")
     return receipts
@@ -60,12 +57,11 @@ def a_whole_cluster(cluster, work):
 
 def damage(cluster, node, how):
     """@returns the entry that is missing there now"""
-    cli = cluster.cli
-    topic = cli.objects("topic", "describe", "orders")[0]["id"]
-    cluster.do("stop", node)
-    entry = programs.tamper(cluster.directory / f"node-{node}", "sealed", how, "--topic", topic)
-    cluster.do("start", node)
-    until("it follows again", lambda: len(partition(cli)["in_sync"]) == 3)
+    topic = cluster.objects("topic", "describe", "orders")[0]["id"]
+    cluster.stop(node)
+    entry = programs.tamper(cluster.data(node), "sealed", how, "--topic", topic)
+    cluster.start(node)
+    until("it follows again", lambda: len(partition(cluster)["in_sync"]) == 3)
     return entry
 
 
@@ -83,34 +79,28 @@ def tells_its_receipt(cli, node, _, receipt):
 
 
 def is_filled_again(cluster, node, receipt):
-    cli, log = cluster.cli, cluster.directory / f"node-{node}.log"
+    log = cluster.nodes[node].log
     until("the damaged copy is given up", lambda: "copy-renewed" in log.read_text())
-    until("all three are whole", lambda: len(partition(cli)["in_sync"]) == 3 and deep_audit(cli)[0] == 0)
-    said = cli.call("verify", receipt)
+    until("all three are whole", lambda: len(partition(cluster)["in_sync"]) == 3 and deep_audit(cluster)[0] == 0)
+    said = cluster.call("verify", receipt)
     must("its receipt is proved by all of them", "on 3 of 3 replicas" in said, said)
 
 
 def main():
     binaries = programs.parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-replica-") as directory:
-        work = pathlib.Path(directory)
-        cluster = Cluster(binaries, work / "cluster")
-        try:
-            cluster.up("--set", "partitions.checkpoint-interval=200ms", "--set", "partitions.audit-interval=0ms",
-                       "--set", "storage.generation-bytes=512KiB")
-            cli, receipts = cluster.cli, a_whole_cluster(cluster, work)
-            followers = [n for n in NODES if n != partition(cli)["leader"]]
-            for node, how, tells, words in zip(followers, ("take", "swap"), (tells_an_audit, tells_its_receipt),
-                                               ("an entry is gone", "two have changed places")):
-                entry = damage(cluster, node, how)
-                receipt = receipts[entry["first_offset"]]
-                status, said = cli.try_call("audit", "orders")
-                must("the leader's copy is whole", status == 0, said)
-                tells(cli, node, entry, receipt)
-                is_filled_again(cluster, node, receipt)
-                say(f"{words} in one replica: found, named, and filled again")
-        finally:
-            cluster.end_if_alive()
+    with a_cluster(binaries, 3, "--partitions.checkpoint-interval=200ms", "--partitions.audit-interval=0ms",
+                   "--storage.generation-bytes=512KiB") as cluster:
+        receipts = a_whole_cluster(cluster, cluster.work)
+        followers = [n for n in NODES if n != partition(cluster)["leader"]]
+        for node, how, tells, words in zip(followers, ("take", "swap"), (tells_an_audit, tells_its_receipt),
+                                           ("an entry is gone", "two have changed places")):
+            entry = damage(cluster, node, how)
+            receipt = receipts[entry["first_offset"]]
+            status, said = cluster.try_call("audit", "orders")
+            must("the leader's copy is whole", status == 0, said)
+            tells(cluster, node, entry, receipt)
+            is_filled_again(cluster, node, receipt)
+            say(f"{words} in one replica: found, named, and filled again")
 
 
 if __name__ == "__main__":

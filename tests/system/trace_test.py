@@ -3,16 +3,13 @@
 
 Example: tests/system/trace_test.py --bin build/release/apps
 """
-import pathlib
 import re
-import signal
 import sys
-import tempfile
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 NODES = ["1", "2", "3"]
 
@@ -58,14 +55,13 @@ def a_whole_life(cli, work):
 
 
 def it_outlives_its_leader(cluster, work, receipt, story):
-    cli = cluster.cli
-    until("what the leader saw is written", lambda: all("entry" in step for step in life_of(cli, receipt)["steps"]))
-    leader = cli.objects("partition", "describe", "orders", "0")[0]["leader"]
-    fresh = publish(cli, work)
-    cluster.do("kill", leader)
-    until("another leads", lambda: cli.objects("partition", "describe", "orders", "0")[0]["leader"] not in ("", leader))
-    must("the life is the same", steps_of(life_of(cli, receipt)) == steps_of(story), life_of(cli, receipt))
-    kinds = {step["what"] for step in life_of(cli, fresh)["steps"]}
+    until("what the leader saw is written", lambda: all("entry" in step for step in life_of(cluster, receipt)["steps"]))
+    leader = cluster.objects("partition", "describe", "orders", "0")[0]["leader"]
+    fresh = publish(cluster, work)
+    cluster.kill(leader)
+    until("another leads", lambda: cluster.objects("partition", "describe", "orders", "0")[0]["leader"] not in ("", leader))
+    must("the life is the same", steps_of(life_of(cluster, receipt)) == steps_of(story), life_of(cluster, receipt))
+    kinds = {step["what"] for step in life_of(cluster, fresh)["steps"]}
     must("what the leader took along is said to be missing", kinds & {"committed", "leader-changed"}, kinds)
     say("the same after its leader was killed; what that had not written is said to be missing")
 
@@ -79,19 +75,13 @@ def wrong_words(cli):
 
 def main():
     binaries = programs.parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-trace-") as directory:
-        work = pathlib.Path(directory)
-        cluster = Cluster(binaries, work / "cluster")
-        try:
-            cluster.up()
-            cluster.cli.call("topic", "create", "orders", "--replicas", "3")
-            until("all replicas are in sync",
-                  lambda: len(cluster.cli.objects("partition", "describe", "orders", "0")[0]["in_sync"]) == 3)
-            receipt, story = a_whole_life(cluster.cli, work)
-            wrong_words(cluster.cli)
-            it_outlives_its_leader(cluster, work, receipt, story)
-        finally:
-            cluster.end_if_alive(signal.SIGTERM)
+    with a_cluster(binaries) as cluster:
+        cluster.call("topic", "create", "orders", "--replicas", "3")
+        until("all replicas are in sync",
+              lambda: len(cluster.objects("partition", "describe", "orders", "0")[0]["in_sync"]) == 3)
+        receipt, story = a_whole_life(cluster, cluster.work)
+        wrong_words(cluster)
+        it_outlives_its_leader(cluster, cluster.work, receipt, story)
 
 
 if __name__ == "__main__":

@@ -5,15 +5,13 @@ replicas that were asked for and are not there: they are counted as missing, and
 Example: tests/system/waiting_test.py --bin build/release/apps
 """
 import json
-import pathlib
 import re
 import sys
-import tempfile
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster_up import Cluster  # noqa: E402
+from support.cluster import a_cluster  # noqa: E402
 
 NODES = {"1", "2", "3"}
 
@@ -34,17 +32,17 @@ def all_is_well(cli):
 
 def stop_others(cluster, topic, others):
     """Leaves the partition's leader alone with itself. @returns the leader"""
-    leader = partition(cluster.cli, topic)["leader"]
+    leader = partition(cluster, topic)["leader"]
     for node in sorted(others(leader)):
-        cluster.do("stop", node)
-    cluster.cli.environment["WAYBILL_SERVERS"] = cluster.servers[int(leader) - 1]
+        cluster.stop(node)
+    cluster.environment["WAYBILL_SERVERS"] = cluster.servers[int(leader) - 1]
     return leader
 
 
 def start(cluster, nodes):
     for node in sorted(nodes):
-        cluster.do("start", node)
-    cluster.cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers)
+        cluster.start(node)
+    cluster.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers)
 
 
 def must_say_why(cli, topic, nodes):
@@ -74,110 +72,99 @@ def must_say_why(cli, topic, nodes):
 
 
 def one_of_three(cluster):
-    cli = cluster.cli
-    cli.call("topic", "create", "orders")
-    cli.call("publish", "orders", lines=["a"])
-    all_is_well(cli)
+    cluster.call("topic", "create", "orders")
+    cluster.call("publish", "orders", lines=["a"])
+    all_is_well(cluster)
     leader = stop_others(cluster, "orders", lambda leader: NODES - {leader})
     others = sorted(NODES - {leader})
-    must_say_why(cli, "orders", f"node {others[0]} or {others[1]}")
+    must_say_why(cluster, "orders", f"node {others[0]} or {others[1]}")
     start(cluster, others)
-    all_is_well(cli)
-    cli.call("publish", "orders", lines=["c"])
+    all_is_well(cluster)
+    cluster.call("publish", "orders", lines=["c"])
     say("one of three replicas: the partition waits, says so everywhere, and goes on")
 
 
 def one_of_two(cluster):
-    cli = cluster.cli
-    cli.call("topic", "create", "pair", "--replicas", "2")
-    found = until("both are in sync", lambda: len((p := partition(cli, "pair"))["in_sync"]) == 2 and p)
+    cluster.call("topic", "create", "pair", "--replicas", "2")
+    found = until("both are in sync", lambda: len((p := partition(cluster, "pair"))["in_sync"]) == 2 and p)
     leader = stop_others(cluster, "pair", lambda leader: set(found["replicas"]) - {leader})
     other = next(node for node in found["replicas"] if node != leader)
-    must_say_why(cli, "pair", f"node {other}")
+    must_say_why(cluster, "pair", f"node {other}")
     start(cluster, [other])
-    all_is_well(cli)
+    all_is_well(cluster)
     say("one of two replicas: likewise")
 
 
 def who_cannot_begin(cluster):
     """Leaders go one after the other, and hand over: the last one has nobody who would store its first entry."""
-    cli = cluster.cli
     left = set(NODES)
     while len(left) > 1:
-        leader = until("somebody leads", lambda: partition(cli, "orders")["leader"])
+        leader = until("somebody leads", lambda: partition(cluster, "orders")["leader"])
         left.remove(leader)
-        cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[int(node) - 1] for node in sorted(left))
-        cluster.do("stop", leader)
-        until("it is known to be gone", lambda: partition(cli, "orders")["leader"] != leader)
-    until("it says whom it waits for", lambda: "it waits for node" in partition(cli, "orders")["detail"])
-    code, said = cli.try_call("--timeout", "3s", "publish", "orders", lines=["d"])
+        cluster.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[int(node) - 1] for node in sorted(left))
+        cluster.stop(leader)
+        until("it is known to be gone", lambda: partition(cluster, "orders")["leader"] != leader)
+    until("it says whom it waits for", lambda: "it waits for node" in partition(cluster, "orders")["detail"])
+    code, said = cluster.try_call("--timeout", "3s", "publish", "orders", lines=["d"])
     must("so does an error", code == 1 and "it waits for node" in said, said)
     start(cluster, NODES - left)
-    all_is_well(cli)
+    all_is_well(cluster)
     say("a leader that cannot begin: the partition is offline, and says why")
 
 
 def what_was_asked_for(cluster):
-    cli = cluster.cli
-    cli.call("node", "drain", "3", "--fewer-replicas")
-    found = {each["topic"]: each for each in cli.objects("topic", "list")}["orders"]
+    cluster.call("node", "drain", "3", "--fewer-replicas")
+    found = {each["topic"]: each for each in cluster.objects("topic", "list")}["orders"]
     must("it has two replicas", all(len(p["replicas"]) == 2 for p in found["partitions"]), found)
     must("three are remembered", found["replicas"] == 3, found)
-    code, said = cli.try_call("cluster", "status")
+    code, said = cluster.try_call("cluster", "status")
     must("that is not well", code == 1 and "orders/0: 2 of 3 replicas" in said, said)
-    must("topics tell it", re.search(r"^orders .* 2 of 3 ", cli.call("topic", "list"), re.MULTILINE))
+    must("topics tell it", re.search(r"^orders .* 2 of 3 ", cluster.call("topic", "list"), re.MULTILINE))
     until("an alarm tells it", lambda: any(each["alarm"] == "under-replicated" and each["subject"] == "orders#0"
                                            and "2 of 3 replicas" in each["detail"]
-                                           for each in status(cli)[1]["alarms"]))
-    cli.call("node", "activate", "3")
-    cli.call("rebalance")
-    must("the third is back", sorted(partition(cli, "orders")["in_sync"]) == sorted(NODES))
-    all_is_well(cli)
+                                           for each in status(cluster)[1]["alarms"]))
+    cluster.call("node", "activate", "3")
+    cluster.call("rebalance")
+    must("the third is back", sorted(partition(cluster, "orders")["in_sync"]) == sorted(NODES))
+    all_is_well(cluster)
     say("node drain --fewer-replicas: what is missing is known, and rebalance brings it back")
 
 
 def another_number(cluster):
-    cli = cluster.cli
-    cli.call("topic", "set", "pair", "--replicas", "3")
-    until("a third replica joins", lambda: len(partition(cli, "pair")["in_sync"]) == 3)
-    cli.call("topic", "set", "pair", "--replicas", "2")
-    until("one leaves", lambda: len(partition(cli, "pair")["in_sync"]) == 2)
-    code, said = cli.try_call("topic", "set", "pair", "--replicas", "1")
+    cluster.call("topic", "set", "pair", "--replicas", "3")
+    until("a third replica joins", lambda: len(partition(cluster, "pair")["in_sync"]) == 3)
+    cluster.call("topic", "set", "pair", "--replicas", "2")
+    until("one leaves", lambda: len(partition(cluster, "pair")["in_sync"]) == 2)
+    code, said = cluster.try_call("topic", "set", "pair", "--replicas", "1")
     must("never fewer than confirm", code == 1 and "--min-in-sync" in said, said)
-    code, said = cli.try_call("topic", "set", "pair", "--replicas", "4")
+    code, said = cluster.try_call("topic", "set", "pair", "--replicas", "4")
     must("nor more than there are nodes", code == 1 and "3 live nodes" in said, said)
-    all_is_well(cli)
+    all_is_well(cluster)
     say("topic set --replicas: up and down, within what can be")
 
 
 def made_while_one_is_away(cluster):
-    cli = cluster.cli
-    cluster.do("stop", "3")
-    cli.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[:2])
-    cli.call("topic", "create", "late")
-    cli.call("publish", "late", lines=["a"])
-    must("the third has its place", sorted(partition(cli, "late")["replicas"]) == sorted(NODES))
+    cluster.stop("3")
+    cluster.environment["WAYBILL_SERVERS"] = ",".join(cluster.servers[:2])
+    cluster.call("topic", "create", "late")
+    cluster.call("publish", "late", lines=["a"])
+    must("the third has its place", sorted(partition(cluster, "late")["replicas"]) == sorted(NODES))
     start(cluster, ["3"])
-    until("it is filled", lambda: len(partition(cli, "late")["in_sync"]) == 3)
-    all_is_well(cli)
+    until("it is filled", lambda: len(partition(cluster, "late")["in_sync"]) == 3)
+    all_is_well(cluster)
     say("topic create: also while one of three nodes is away")
 
 
 def main():
     binaries = programs.parse_bin(__doc__)
-    with tempfile.TemporaryDirectory(prefix="waybill-waiting-") as directory:
-        cluster = Cluster(binaries, pathlib.Path(directory) / "cluster")
-        try:
-            cluster.up()
-            one_of_three(cluster)
-            one_of_two(cluster)
-            who_cannot_begin(cluster)
-            what_was_asked_for(cluster)
-            another_number(cluster)
-            made_while_one_is_away(cluster)
-            must("it ends cleanly", cluster.end()[0] == 0)
-        finally:
-            cluster.end_if_alive()
+    with a_cluster(binaries) as cluster:
+        one_of_three(cluster)
+        one_of_two(cluster)
+        who_cannot_begin(cluster)
+        what_was_asked_for(cluster)
+        another_number(cluster)
+        made_while_one_is_away(cluster)
+        cluster.stop(*cluster.nodes)
 
 
 if __name__ == "__main__":
