@@ -101,7 +101,8 @@ def check_audit(world: World) -> None:
             counts[f"settled by {name}"] = (
                 sum(each["acked"] + each["skipped"] + each["dropped_unread"] + each["dead"] + each["purged"]
                     for partition in partitions for each in partition["groups"] if each["group"] == name),
-                len(group.acked & {each.number for each in topic.messages if not each.may_repeat}))
+                # Kafka's consumers also read records that are still in the log, but that their group was never owed.
+                len(group.acked & group.debts.keys() & {each.number for each in topic.messages if not each.may_repeat}))
         for what, (counted, known) in counts.items():
             if counted < known:
                 raise Finding("miscounted", f"the audit has {counted} messages of {topic.name} as {what}; clients know {known}")

@@ -12,7 +12,7 @@ from pathlib import Path
 import features
 from clients import http_api
 from ending import finish
-from oracle import CONFIRMED, OVERFLOW, RETENTION, UNUSED, Finding
+from oracle import CONFIRMED, EXPIRED, OVERFLOW, RETENTION, UNUSED, Finding
 from planner import Plan
 from steps import KINDS, Step
 from steps.backing_up import remember
@@ -89,12 +89,13 @@ def play(world: World, plan: Plan) -> set[int]:
 
 def unseen(world: World) -> set[int]:
     """The confirmed messages that no client got, without those that the brokers may drop differently: the head of a queue
-    with priorities; a stream's old messages, which RabbitMQ removes in segments; and those of a queue that expires, which
-    RabbitMQ notices some seconds late."""
+    with priorities; a stream's old messages, which RabbitMQ removes in segments; those of a queue that expires, which
+    RabbitMQ notices some seconds late; and those that expire again behind a dead-letter exchange, where RabbitMQ's arrive
+    later, because they expire only at the head of a queue."""
     has_priorities = any("max-priority" in each.arguments for each in world.oracle.topics.values())
     exempt = {RETENTION, UNUSED, *[OVERFLOW] * has_priorities}
     return {debt.message.number for _, debt in world.oracle.debts()
-            if debt.message.state == CONFIRMED and not debt.excuses & exempt} - world.seen
+            if debt.message.state == CONFIRMED and not debt.excuses & {*exempt, *[EXPIRED] * debt.may_be_gone}} - world.seen
 
 
 @dataclasses.dataclass

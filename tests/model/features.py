@@ -3,10 +3,13 @@ import itertools
 from collections.abc import Iterable
 
 PROTOCOLS = ["native", "amqp", "http", "kafka"]
-HABITS = ["hold", "reject", "disconnect", "defaults"]  # of clients
+# Of clients. `hold`: messages stay unsettled over several steps. `defaults`: no options, also with Kafka's clients.
+HABITS = ["hold", "reject", "disconnect", "defaults"]
+# Of messages, groups and topics. `keep` and `retention` are a topic's minimum and maximum retention.
 PROPERTIES = ["delays", "expiry", "priorities", "limits", "filters", "broadcast", "half_messages", "large", "keep", "retention",
               "group_settings"]
 OF_QUEUES = ["queues", "policies", "dead_letter_exchanges", "quorum", "streams", "exclusive"]
+# Of operators. `copy` is `waybill copy`; `takeover` starts from standbys; `zookeeper` empties it or rolls it back.
 OPERATIONS = ["seek", "purge", "delete", "trash", "redrive", "copy", "backup", "takeover"]
 OF_CLUSTERS = ["move", "drain", "remove", "cut_off", "zookeeper"]
 FAULTS = ["kill", *OF_CLUSTERS]
@@ -18,7 +21,7 @@ SHAPES = {"topics", "groups"}
 # On a stream, these need a further group.
 OF_GROUPS = {"seek", "purge", "filters", "group_settings", "redrive", "priorities", "trash"}
 
-# RabbitMQ has these too.
+# RabbitMQ has these too, so a run with no others is compared with it.
 OF_AMQP = {"amqp", "hold", "reject", "disconnect", "expiry", "priorities", "limits", "large", "purge", "delete", *OF_QUEUES}
 
 # A queue has one type, and a stream has `keep` by itself.

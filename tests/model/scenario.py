@@ -20,13 +20,25 @@ HERE = Path(__file__).resolve().parent
 BUILT = HERE.parents[1] / "build" / "release" / "apps"
 
 
+def apps_folder(text: str) -> Path:
+    folder = Path(text).resolve()
+    if not (folder / "waybilld" / "waybilld").is_file():
+        raise argparse.ArgumentTypeError(f"{folder} has no waybilld/waybilld; build it, or name the build's apps folder")
+    return folder
+
+
 def script_of(plan: Plan, finding: Finding) -> str:
     options = [f"nodes={plan.nodes}", *["trash=True"] * (finding.kind == "not in the trash"),
                *["rabbitmq=True"] * (finding.kind == "dropped")]
+    created: set[str] = set()
+    steps = []
+    for step in plan.steps:  # shrinking may have left out a topic's creation, and then its steps do nothing
+        created |= {step.arguments["name"]} if "name" in step.arguments else set()
+        steps += [step] if "topic" not in step.arguments or step.arguments["topic"] in created else []
     return "\n".join([
         "#!/usr/bin/python3", *(f"# {line}" for line in f"{finding.kind}: {finding.text}".splitlines()), "import sys",
         f"sys.path.insert(0, {str(HERE)!r})", "from scenario import scenario", "",
-        f"with scenario({', '.join(options)}) as run:", *(f"    run.{step}" for step in plan.steps), ""])
+        f"with scenario({', '.join(options)}) as run:", *(f"    run.{step}" for step in steps), ""])
 
 
 @contextlib.contextmanager
@@ -47,6 +59,8 @@ class Recorder:
             raise AttributeError(f"there is no step {name}; the steps are {', '.join(KINDS)}")
 
         def record(**arguments: Any) -> None:
+            if "topic" in arguments and all(each.arguments.get("name") != arguments["topic"] for each in self.steps):
+                raise ValueError(f"no earlier step has created {arguments['topic']}")
             self.steps.append(Step(name, arguments))
         return record
 
@@ -55,14 +69,16 @@ class Recorder:
 def scenario(nodes: int, trash: bool = False, rabbitmq: bool = False) -> Iterator[Recorder]:
     """Runs the body's steps when it ends, and exits with 1 if the oracle finds something."""
     parser = argparse.ArgumentParser(description="Runs a scenario of tests/model on nodes of its own.")
-    parser.add_argument("--bin", type=Path, default=BUILT, help="the build's apps folder (default: this checkout's)")
+    parser.add_argument("--bin", type=apps_folder, default=str(BUILT), help="the build's apps folder (default: this checkout's)")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the nodes' data and logs below this folder")
     options = parser.parse_args()
+    if options.keep:
+        options.keep.mkdir(parents=True, exist_ok=True)
     recorder = Recorder()
     yield recorder
     with running_rabbitmq() if rabbitmq else contextlib.nullcontext() as server:
         plan = Plan(nodes, {"trash"} if trash else set(features.OF_AMQP), recorder.steps)
-        finding = execute(Setup(options.bin.resolve(), server, options.keep), plan).finding
+        finding = execute(Setup(options.bin, server, options.keep), plan).finding
     if finding:
         sys.exit(f"{finding.kind}: {finding.text}")
     print("nothing found")
