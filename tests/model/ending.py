@@ -7,7 +7,7 @@ from oracle import ACKED, CONFIRMED, DEAD, DELETED, QUEUE, Finding, Group, Topic
 from steps.backing_up import restore
 from steps.consuming import protocol_for, read
 from steps.declaring import set_group
-from steps.publishing import decide
+from steps.publishing import LARGE, decide
 from world import MISSING, World
 
 TIMERS = 2.5  # seconds after which every short delay, time to live and retention has had its effect
@@ -39,8 +39,10 @@ def settle_down(world: World) -> None:
 
 
 def drain_group(world: World, topic: Topic, name: str) -> set[int]:
-    reading = Reading(topic.name, name, 1000, "ack")
-    read(world, topic, protocol_for(topic, name, "amqp" if name == QUEUE else "http"), 0, reading)
+    via = protocol_for(topic, name, "amqp" if name == QUEUE else "http")
+    is_slow = via == "http" and any(debt.message.size == LARGE for debt in topic.groups[name].debts.values())
+    reading = Reading(topic.name, name, 4 if is_slow else 1000, "ack")  # a busy machine must answer within the lease
+    read(world, topic, via, 0, reading)
     if topic.kind == "stream" and name == QUEUE:
         topic.groups[name].excuse(ACKED, reading.numbers())
     world.note_deliveries(reading)
