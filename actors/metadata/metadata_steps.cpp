@@ -27,13 +27,26 @@ metadata::stored_lines lines_below(const store& data, std::string_view prefix) {
   return found ? *std::move(found) : metadata::stored_lines{};
 }
 
+std::optional<std::uint64_t> stored_time(const store& data, std::string_view key) {
+  const auto stored = lines_below(data, key);
+  if (stored.empty())
+    return std::nullopt;
+  std::string_view text = stored.front().second;
+  static_cast<void>(metadata::take_number(text));
+  return metadata::take_number(text);
+}
+
+/// A standby of release 0.2.0 says only up to when its messages are complete.
+std::uint64_t standby_time(const store& data) {
+  return stored_time(data, metadata::replica::standby_time_key)
+      .value_or(stored_time(data, "restore/reached").value_or(0));
+}
+
 void read_pause(const node_context& node, metadata_start& to) {
   const auto& data = *node.data;
   const auto latest = node.started + pause_after_restore;
-  if (const auto stored = lines_below(data, pause_key); !stored.empty()) {
-    std::string_view text = stored.front().second;
-    static_cast<void>(metadata::take_number(text));
-    to.paused_until = std::min(latest, wall_time{milliseconds{metadata::take_number(text)}});
+  if (const auto stored = stored_time(data, pause_key)) {
+    to.paused_until = std::min(latest, wall_time{milliseconds{*stored}});
   } else if (!stored_cluster_version(data) && !lines_below(data, "restore/begun").empty()) {
     to.paused_until = latest;
     to.pause_line = {{pause_key, "1\n" + std::to_string(latest.time_since_epoch().count())}};
@@ -81,7 +94,7 @@ metadata_start read_metadata(const node_context& node) {
   auto& records = start.rules.records();
   // A node that has served topics in a cluster may still have a single node's records of long ago.
   if (!has_served_in_cluster(data))
-    records.inherit(lines_below(data, replica::single_node_prefix));
+    records.inherit(lines_below(data, replica::single_node_prefix), standby_time(data));
   // Earlier releases have kept these two in other places.
   if (own_version && own_version->version >= cluster_version_0_2 &&
       !records.has_any(cluster_prefix))

@@ -135,17 +135,20 @@ std::string merge_groups(const std::string& own, const std::string& theirs) {
 
 // ---- AMQP ---------------------------------------------------------------------------------------
 
-constexpr std::string_view revision_field = ";revision=";
+constexpr std::string_view revision_field = ";revision=", standby_field = ";standby=";
 
-std::uint64_t amqp_revision(std::string_view text) {
-  const auto at = text.find(revision_field);
-  text.remove_prefix(at == std::string_view::npos ? text.size() : at + revision_field.size());
+std::uint64_t amqp_number(std::string_view text, std::string_view field) {
+  const auto at = text.find(field);
+  text.remove_prefix(at == std::string_view::npos ? text.size() : at + field.size());
   return take_number(text);
 }
+
+std::uint64_t amqp_revision(std::string_view text) { return amqp_number(text, revision_field); }
 
 record_facts amqp_facts(std::string_view, std::string_view text) {
   const auto record = amqp::parse_record(text);
   record_facts facts{object_id{amqp::identity_of(record).value}, {0, amqp_revision(text)}};
+  facts.standby = amqp_number(text, standby_field);
   if (const auto* const binding = std::get_if<amqp::binding_record>(&record)) {
     facts.ends = {object_id{binding->source.value}, object_id{binding->destination.value}};
     facts.is_reusable = binding->id == amqp::entity_id{};
@@ -169,6 +172,17 @@ std::string merge_amqp(const std::string& own, const std::string& theirs) {
 std::string stamp_amqp(const std::string& text, std::uint64_t revision) {
   return text.substr(0, std::min(text.find(revision_field), text.size() - 1)) +
          std::string{revision_field} + std::to_string(revision) + ";";
+}
+
+/// One queue or binding too many loses no message. A policy that was deleted can.
+std::string note_standby_of_policy(const std::string& text, std::uint64_t standby) {
+  if (!std::holds_alternative<amqp::policy_record>(amqp::parse_record(text)))
+    return text;
+  const auto field = std::string{standby_field} + std::to_string(standby);
+  auto noted = text;
+  if (const auto at = text.find(standby_field); at != std::string::npos)
+    noted.erase(at, text.find(';', at + 1) - at);
+  return noted.insert(noted.find(';'), field);
 }
 
 relinked_record relink_binding(const std::string& key, const std::string& text,
@@ -213,6 +227,7 @@ constexpr std::array rows{
         .facts = amqp_facts,
         .merge = merge_amqp,
         .stamp = stamp_amqp,
+        .note_standby = note_standby_of_policy,
         .relink = relink_binding,
         .is_frozen_in_recovery = true,
         .store_prefix = "known-amqp/"},

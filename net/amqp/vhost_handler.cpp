@@ -92,30 +92,6 @@ task<result<void>> vhost_handler::remove_record(std::string key) {
   co_return result<void>{};
 }
 
-/// The record stays without a definition, and its revision outranks the policy of an outdated
-/// standby. The latest such records are kept, as many as there may be policies.
-task<result<void>> vhost_handler::record_deletion(policy_record gone) {
-  const auto key = policy_key(gone.vhost, gone.name);
-  if (!bridge_.node().has_version(cluster_version_0_3))
-    co_return co_await remove_record(key);
-  const auto& view = records_.view();
-  while (view.policies().contains(scoped_name{gone.vhost, gone.name})) {
-    gone.id = catalog::draw_id();
-    const auto written = co_await records_.write(key, to_text(gone));
-    if (!written)
-      co_return written.error();
-  }
-  if (const auto deleted = view.deleted_policies(); deleted.size() > amqp_policies_max) {
-    const auto oldest = std::ranges::min(deleted, {}, &policy_record::revision);
-    const std::string nothing;
-    // Only once: a conflict means that the policy has been set again.
-    const auto written = co_await records_.write(policy_key(oldest->vhost, oldest->name), nothing);
-    if (!written)
-      co_return written.error();
-  }
-  co_return result<void>{};
-}
-
 /// Exchanges go first, so that publishers get an error and no confirm. Policies go last: until then
 /// they may name the dead-letter exchange of a queue.
 task<result<void>> vhost_handler::remove_contents(std::string vhost, std::string user) {
@@ -144,8 +120,7 @@ task<result<void>> vhost_handler::remove_contents(std::string vhost, std::string
   }
   const auto policies = values_in_vhost(view.policies(), vhost);
   for (const auto& each : policies) {
-    const policy_record gone{.name = each.policy()->name, .vhost = vhost};
-    auto removed = co_await record_deletion(gone);
+    auto removed = co_await remove_record(policy_key(vhost, each.policy()->name));
     if (!removed)
       co_return removed;
   }
@@ -298,7 +273,7 @@ task<result<void>> vhost_handler::remove_policy(std::string vhost, std::string n
   if (removed)
     removed = co_await record_before_exchanges(gone);
   if (removed)
-    removed = co_await record_deletion(gone);
+    removed = co_await remove_record(policy_key(vhost, name));
   if (removed)
     co_await await_applied(vhost);
   co_return removed;

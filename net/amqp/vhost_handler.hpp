@@ -34,7 +34,6 @@ private:
   /// @param changed as it will be; without a definition if it goes
   [[nodiscard]] task<result<void>> record_before_exchanges(policy_record changed);
   [[nodiscard]] task<result<void>> remove_record(std::string key);
-  [[nodiscard]] task<result<void>> record_deletion(policy_record gone);
   [[nodiscard]] task<result<void>> remove_contents(std::string vhost, std::string user);
   [[nodiscard]] task<result<void>> record_owing(std::string vhost);
   [[nodiscard]] task<> await_applied(std::string vhost);

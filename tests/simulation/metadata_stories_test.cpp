@@ -239,6 +239,50 @@ TEST_CASE("what a standby has seen deleted is not brought back by one that stopp
   CHECK((all.is_bound("kept") && !all.is_bound("deleted")));
 }
 
+TEST_CASE("only the policies of the newest standby count, also without revisions") {
+  const auto policy = [](const char* name, std::uint64_t id) {
+    return std::pair{"coordinator/" + policy_key("/", name),
+                     "1\n" + to_text(policy_record{.name = name, .id = entity_id{id}})};
+  };
+  const bool has_policies = GENERATE(true, false);
+  const metadata::stored_lines older{policy("kept", 1), policy("changed", 2), policy("deleted", 3)};
+  metadata::stored_lines newer;
+  if (has_policies)
+    newer = {policy("kept", 1), policy("changed", 4), policy("added", 5)};
+  modelled_cluster all;
+  const auto ids = [&all] {
+    std::set<std::uint64_t> found;
+    for (const auto& [key, each] : all.coordinator())
+      if (key.starts_with("amqp/policies/"))
+        found.insert(identity_of(parse_record(each.text)).value);
+    return found;
+  };
+  for (std::size_t node = 0; node < modelled_cluster::size; ++node)
+    all.wipe(node);
+  all.restore({});
+  const std::size_t first = GENERATE(0u, 1u);
+  for (const auto node : {first, 1 - first}) {
+    all.start(node);
+    all.at(node).records().inherit(node == 0 ? older : newer, 1000 + node);
+    all.wait(round_timeout);
+  }
+  auto expected = has_policies ? std::set<std::uint64_t>{1, 4, 5} : std::set<std::uint64_t>{};
+  CHECK(ids() == expected);
+
+  all.put(policy_key("/", "new"), to_text(policy_record{.name = "new", .id = entity_id{6}}));
+  expected.insert(6);
+  all.run();
+  all.stop(1);
+  all.start(2); // a third standby comes while the newest is down
+  all.at(2).records().inherit(older, 999);
+  all.wait(3 * round_timeout);
+  CHECK(ids() == expected);
+  all.start(1);
+  all.restore({});
+  all.wait(3 * round_timeout);
+  CHECK(ids() == expected);
+}
+
 TEST_CASE("a node with a new disk does not confirm the settings of an outdated one") {
   modelled_cluster all;
   const auto key = topic_key("orders");

@@ -14,12 +14,12 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from finalize_test import start_sample  # noqa: E402
+from finalize_test import await_whole, start_sample  # noqa: E402
 from release_samples import CURRENT, RELEASES, channel_to, format_of, versions  # noqa: E402
 from support import cluster_up, kafka_brokers  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster import Cluster  # noqa: E402
-from support.programs import parse_bin  # noqa: E402
+from support.programs import CommandLine, parse_bin  # noqa: E402
 from support.zookeeper import ZOOKEEPER  # noqa: E402
 
 ORDERS = [f"order {number}" for number in range(100)]
@@ -129,27 +129,39 @@ def one_node_serves_amqp(binaries: pathlib.Path, work: pathlib.Path) -> None:
 
 
 def an_outdated_standby_revives_no_policy(binaries: pathlib.Path, work: pathlib.Path) -> None:
-    """The newer standby has never seen the policy."""
-    def update_standby(node: str) -> None:
-        cluster.call("restore", "--from-cluster", ",".join(cluster.servers), "--into", work / f"standby-{node}")
+    """The newer standby has never seen the policy, and the source is not finalized, so nothing has a revision."""
+    source = cluster_up.Cluster(binaries, work / "source")
+    site = Cluster(binaries, work)
 
-    with Cluster(binaries, work) as cluster:
-        cluster.call("topic", "create", "orders")
-        for name in "deleted", "kept":
-            cluster.call("amqp", "policy", "set", name, ".*", '{"max-length": 2}', "--yes")
+    def set_limit(policy: str, limit: int) -> None:
+        source.cli.call("amqp", "policy", "set", policy, "^none$", f'{{"max-length": {limit}}}', "--yes")
+
+    def policies(of: CommandLine) -> dict[str, Any]:
+        return {each["policy"]: each["definition"] for each in of.objects("amqp", "policy", "list")}
+
+    def update_standby(node: str) -> None:
+        source.cli.call("restore", "--from-cluster", ",".join(source.servers), "--into", site.data(node))
+
+    try:
+        start_sample(source, RELEASES["0.2.0"], binaries)
+        await_whole(source)
+        for name in "kept", "changed", "deleted":
+            set_limit(name, 2)
         update_standby("1")
-        cluster.call("amqp", "policy", "delete", "deleted", "--yes")
+        source.cli.call("amqp", "policy", "delete", "deleted", "--yes")
+        set_limit("changed", 1000)
         update_standby("2")
-        cluster.wipe(*cluster.nodes)
-        cluster.replace_zookeeper()
-        for node in "12":
-            (work / f"standby-{node}").rename(cluster.data(node))
-        cluster.start()
-        cluster.await_answers()
-        cluster.call("cluster", "adopt", "--yes")
-        until("the cluster is healthy", lambda: cluster.try_call("cluster", "status")[0] == 0)
-        policies = [each["policy"] for each in cluster.objects("amqp", "policy", "list")]
-        must("the deleted policy stays away", policies == ["kept"], policies)
+        newest = policies(source.cli)
+    finally:
+        source.end_if_alive(signal.SIGTERM)
+    try:
+        site.start(ZOOKEEPER, "1")
+        site.start()
+        site.await_answers()
+        site.call("cluster", "adopt", "--yes")
+        until("the policies are the newer standby's", lambda: policies(site) == newest, details=lambda: policies(site))
+    finally:
+        site.kill()
     say("an outdated standby revives no policy")
 
 

@@ -65,8 +65,6 @@ struct policy_record {
   /// Not stored. It stands for a policy of which nobody can tell whether it matches the queue.
   bool is_undecided = false;
   std::uint64_t revision = 0; ///< the metadata replica writes it; 0: it is from before those
-
-  [[nodiscard]] bool is_deleted() const { return definition.empty(); }
 };
 using policy_ptr = std::shared_ptr<const policy_record>;
 

@@ -177,8 +177,6 @@ std::vector<queue_ptr> topology::take(const std::string& key, std::uint64_t vers
   } else if (auto* const policy = std::get_if<policy_record>(&parsed)) {
     const auto made = std::make_shared<const policy_record>(std::move(*policy));
     known.what = made;
-    if (made->is_deleted())
-      return changed;
     const auto placed = policies_.insert_or_assign({made->vhost, made->name}, policy_matcher{made});
     const auto further = review(placed.first->second);
     changed.insert(changed.end(), further.begin(), further.end());
@@ -196,15 +194,6 @@ std::vector<std::string> topology::keys() const {
   all.reserve(records_.size());
   for (const auto& [key, each] : records_)
     all.push_back(key);
-  return all;
-}
-
-std::vector<policy_ptr> topology::deleted_policies() const {
-  std::vector<policy_ptr> all;
-  for (const auto& [key, each] : records_)
-    if (const auto* const policy = std::get_if<policy_ptr>(&each.what);
-        policy && (*policy)->is_deleted())
-      all.push_back(*policy);
   return all;
 }
 

@@ -34,8 +34,6 @@ public:
   /// 0: there is no such record.
   [[nodiscard]] std::uint64_t version_of(const std::string& key) const;
   [[nodiscard]] std::vector<std::string> keys() const;
-  /// Their records remain, but are not among `policies`.
-  [[nodiscard]] std::vector<policy_ptr> deleted_policies() const;
 
   // Null: there is none. A queue may be in any stage.
   [[nodiscard]] exchange_ptr find_exchange(std::string_view vhost, std::string_view name) const;

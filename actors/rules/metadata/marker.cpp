@@ -37,7 +37,8 @@ std::string to_text(const sync_marker& what) {
   text += "covers=";
   for (const auto& [node, number] : what.covers)
     text += std::to_string(number.value) + ":" + node + ",";
-  return text + ";witness=" + std::to_string(static_cast<int>(what.as)) + ";";
+  text += ";witness=" + std::to_string(static_cast<int>(what.as)) + ";";
+  return what.standby == 0 ? text : text + "standby=" + std::to_string(what.standby) + ";";
 }
 
 sync_marker parse_marker(std::string_view text) {
@@ -56,6 +57,7 @@ sync_marker parse_marker(std::string_view text) {
   for (const auto each : {witness::blank, witness::confirmed})
     if (number("witness") == static_cast<std::uint64_t>(each))
       found.as = each;
+  found.standby = number("standby");
   return found;
 }
 

@@ -37,6 +37,8 @@ struct sync_marker {
   marker_number restored{};  ///< of the replica that it wrote back in its answer; 0: none
   marker_numbers covers{};   ///< the coordinator has what other nodes knew at these markers
   witness as = witness::ordinary;
+  /// If the node began as a standby: when that last read its source's records, in milliseconds.
+  std::uint64_t standby = 0;
 };
 
 /// Release 0.2.0 has markers for AMQP's records alone, and takes part in the same rounds.

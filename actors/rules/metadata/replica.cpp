@@ -165,7 +165,10 @@ void replica::follow_exactly(const row& of, const std::string& key) {
   const auto* const own = find(records_, key);
   const auto* const theirs = find(coordinators_, key);
   // A node that came late has written it back. Without a revision, it may have been made again.
-  if (theirs && theirs->facts.rank.revision != 0 && is_deleted(theirs->facts.id)) {
+  const bool is_revived =
+      theirs && theirs->facts.rank.revision != 0 && is_deleted(theirs->facts.id);
+  const bool is_unknown = theirs && (!own || own->facts.id != theirs->facts.id);
+  if (is_revived || (is_unknown && is_of_older_standby(*theirs, marker_.standby))) {
     disputed_.insert(key);
     return;
   }

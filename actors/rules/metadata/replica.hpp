@@ -30,6 +30,8 @@ public:
   static constexpr std::string_view store_prefix = "known-amqp/";
   /// Of the records that a single node keeps as its own coordinator, as a restore does.
   static constexpr std::string_view single_node_prefix = "coordinator/";
+  /// Of the line in which a standby leaves the value for `sync_marker::standby`.
+  static constexpr std::string_view standby_time_key = "restore/records-read";
   /// Beyond it, deletions are forgotten: first those of objects that a backup is least likely to
   /// hold, because they lived briefly and long ago.
   static constexpr std::size_t deletions_max = 100'000;
@@ -39,7 +41,8 @@ public:
   /// Begins with the records of a single node, or of a restored directory, except its topics, which
   /// await adoption. They get a marker that is older than any other: a coordinator that does not
   /// know this node seems to have lost them. Does nothing if the replica has a marker.
-  void inherit(const stored_lines& of_single_node);
+  /// @param standby as in `sync_marker`
+  void inherit(const stored_lines& of_single_node, std::uint64_t standby = 0);
   /// The line by which a standby notes that its source has deleted an object.
   [[nodiscard]] static stored_lines::value_type inherited_deletion(object_id which, wall_time when);
 
@@ -100,7 +103,8 @@ public:
   /// The rest, bindings first: a node of release 0.1.0 refuses messages for an exchange that it
   /// lacks, but would drop those for a binding.
   /// @param covered the coordinator has all that this replica had then
-  [[nodiscard]] record_changes write_backs(marker_number covered);
+  /// @param newest_standby the highest `sync_marker::standby` in the coordinator
+  [[nodiscard]] record_changes write_backs(marker_number covered, std::uint64_t newest_standby);
   enum class age : std::uint8_t { newest, maybe_outdated };
   /// What the coordinator has although it was deleted.
   /// @param own_age of this replica; only the newest knows whether an id has been used again
@@ -124,6 +128,9 @@ private:
   using successors = std::map<object_id, object_id>;
 
   [[nodiscard]] static const known_record* find(const record_map& in, std::string_view key);
+  [[nodiscard]] static bool is_of_older_standby(const known_record& what, std::uint64_t than) {
+    return what.facts.standby != 0 && what.facts.standby < than;
+  }
   [[nodiscard]] bool keeps(const row& of) const;
   [[nodiscard]] coordinator_record view_of(const std::string& key) const;
   [[nodiscard]] static std::string merged(const row& of, const known_record& own,

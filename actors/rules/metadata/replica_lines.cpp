@@ -89,18 +89,21 @@ void replica::load(const std::string& name, const std::string& line) {
   }
 }
 
-void replica::inherit(const stored_lines& of_single_node) {
+void replica::inherit(const stored_lines& of_single_node, std::uint64_t standby) {
   if (marker_.number != marker_number{})
     return;
+  marker_.standby = standby;
   for (const auto& [name, line] : of_single_node) {
     const auto key = name.substr(single_node_prefix.size());
     const auto* const of = row_of(key);
     if (!of || of->missing != absence::deletion)
       continue;
-    const auto text = after_version(line);
+    auto text = after_version(line);
+    if (of->note_standby && standby != 0)
+      text = of->note_standby(text, standby);
     if (const auto facts = of->facts(key, text); facts.id != object_id{}) {
       keep(*of, key, {of->essence ? of->essence(text) : text, facts, 0, inherited});
-      set_marker({.number = inherited});
+      set_marker({.number = inherited, .standby = standby});
     }
   }
 }

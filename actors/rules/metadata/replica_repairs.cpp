@@ -82,7 +82,7 @@ std::optional<std::string> replica::replacement(const row& of, const known_recor
   return text == theirs.text ? std::nullopt : std::optional{std::move(text)};
 }
 
-record_changes replica::write_backs(marker_number covered) {
+record_changes replica::write_backs(marker_number covered, std::uint64_t newest_standby) {
   successors moved;
   record_changes changes;
   for (const auto& [key, own] : records_) {
@@ -90,7 +90,8 @@ record_changes replica::write_backs(marker_number covered) {
     const auto* const theirs = find(coordinators_, key);
     const bool is_tie = theirs && theirs->facts.id == own.facts.id &&
                         theirs->facts.rank == own.facts.rank && of.missing == absence::unproven;
-    if ((of.missing != absence::deletion && !is_tie) || own.facts.ends[0] != object_id{})
+    if ((of.missing != absence::deletion && !is_tie) || own.facts.ends[0] != object_id{} ||
+        is_of_older_standby(own, newest_standby))
       continue;
     const bool is_news = own.since > covered;
     if (!theirs && is_news) {

@@ -30,6 +30,7 @@ struct record_facts {
   bool is_final = false;           ///< a topic is being deleted, or a node is leaving
   bool is_reusable = false;        ///< a later object may have the same id
   std::array<object_id, 2> ends{}; ///< of a binding, which is void without them
+  std::uint64_t standby = 0;       ///< what `row::note_standby` has added; 0: nothing
 };
 
 /// What it means that the coordinator lacks a record which a node has.
@@ -56,6 +57,9 @@ struct row {
   std::string (*merge)(const std::string& own, const std::string& theirs) = nullptr;
   /// Adds a revision to a record that is about to be written. Null: its writer does that.
   std::string (*stamp)(const std::string& text, std::uint64_t revision) = nullptr;
+  /// Adds the `sync_marker::standby` of the node that brings the record, if it is of a kind of
+  /// which only the newest standby's records count. Null: those of all standbys do.
+  std::string (*note_standby)(const std::string& text, std::uint64_t standby) = nullptr;
   /// The part that is worth keeping on every node. Null: all of it.
   std::string (*essence)(const std::string& text) = nullptr;
   /// A record with `ends`, moved to other ends.

@@ -296,7 +296,8 @@ std::optional<record_changes> sync::recover(milliseconds steady) {
   if (std::exchange(own.asked, round) < round)
     return write_marker(own);
   if (own.answered < round || own.number < stored.number) {
-    auto lacking = recovery_->is_behind ? replica_.write_backs(number_in(covered(), options_.node))
+    auto lacking = recovery_->is_behind ? replica_.write_backs(number_in(covered(), options_.node),
+                                                               highest(&sync_marker::standby))
                                         : record_changes{};
     if (!lacking.empty() && !is_settled)
       return lacking;

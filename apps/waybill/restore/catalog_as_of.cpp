@@ -168,7 +168,7 @@ private:
     bound_.insert({binding->source, binding->destination});
   }
 
-  /// Nothing says whether a policy's last change was the only one, nor when 0.2.0 deleted it.
+  /// Nothing says when a policy was deleted, nor whether its last change was the only one.
   void remove_uncertain_policies() {
     std::erase_if(found_.records, [this](const auto& each) {
       const auto& [key, value] = each;
@@ -191,7 +191,6 @@ private:
     const auto* const policy = std::get_if<amqp::policy_record>(&record);
     if (std::holds_alternative<amqp::binding_record>(record))
       return;
-    needs_later_version_ = needs_later_version_ || (policy && is_due(revision));
     if (is_due(revision) || (queue && new_topics_.contains(queue->topic_number)))
       found_.records[key] = value;
     else if (policy && revision == 0 && can_discard(*policy))

@@ -106,10 +106,15 @@ void add_topic(definitions& to, known_topic topic) {
 
 definitions definitions::parse(const record_map& records) {
   definitions found;
+  metadata::recovery_round asked{}, settled{};
   for (const auto& [key, text] : records) {
     if (key.starts_with(users_prefix)) {
       found.security.emplace(key, text);
-    } else if (key.starts_with(amqp::record_prefix) && !key.starts_with(metadata::marker_prefix)) {
+    } else if (key.starts_with(metadata::marker_prefix)) {
+      const auto marker = metadata::parse_marker(text);
+      asked = std::max(asked, marker.asked);
+      settled = std::max(settled, marker.settled);
+    } else if (key.starts_with(amqp::record_prefix)) {
       found.amqp.emplace(key, text);
     } else if (key.starts_with(kafka::group_prefix)) {
       found.kafka_groups.emplace(key, text);
@@ -125,6 +130,7 @@ definitions definitions::parse(const record_map& records) {
         add_topic(found, {name, *record});
     }
   }
+  found.is_recovering = asked > settled;
   return found;
 }
 
@@ -145,7 +151,7 @@ definitions definitions::read(const store& data) {
   return found;
 }
 
-bool definitions::write(store& data) const {
+bool definitions::write(store& data, std::optional<wall_time> read_at) const {
   require(data.raise_format_to(static_cast<int>(format_for_version(cluster_version))));
   auto wanted = security;
   wanted[users_begun_key] = "{}";
@@ -166,9 +172,14 @@ bool definitions::write(store& data) const {
       changes.records.emplace_back(key, stored_version + text);
   for (const auto& [key, text] : stored)
     changes.records.emplace_back(key, std::string{});
+  const bool has_changed = !changes.records.empty();
+  if (read_at && (has_changed || data.has_room_for_records(0)))
+    changes.records.emplace_back(
+        metadata::replica::standby_time_key,
+        stored_version + std::to_string(is_recovering ? 0 : read_at->time_since_epoch().count()));
   if (!changes.records.empty())
     require(data.write(changes));
-  return !changes.records.empty();
+  return has_changed;
 }
 
 std::vector<partition_id> definitions::partitions() const {

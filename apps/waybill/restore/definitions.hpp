@@ -23,15 +23,17 @@ struct definitions {
   std::map<topic_id, wall_time> deleted;
   /// Of the source. The directory keeps it as its format, which a node starts from.
   std::uint32_t cluster_version = oldest_cluster_version;
-  std::string unreadable; ///< a topic that is left out because its record is damaged
+  bool is_recovering = false; ///< the source's nodes are writing back records that it lacks
+  std::string unreadable;     ///< a topic that is left out because its record is damaged
 
   /// @param records of a coordinator; topics that are being deleted are left out
   [[nodiscard]] static definitions parse(const record_map& records);
   [[nodiscard]] static definitions read(const store& data);
   /// Raises the store's format for `cluster_version`, and makes its records equal to these in one
   /// synced write. AMQP queues whose topic is not here are left out, with their bindings.
+  /// @param read_at when a standby has read them; after a takeover, the latest one's policies count
   /// @returns whether any record has changed
-  bool write(store& data) const;
+  bool write(store& data, std::optional<wall_time> read_at = std::nullopt) const;
 
   [[nodiscard]] std::vector<partition_id> partitions() const;
   /// `TOPIC/NUMBER`; a topic that is not here is called by its id.

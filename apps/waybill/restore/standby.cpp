@@ -142,7 +142,7 @@ void standby::take_catalog(definitions next) {
   for (const auto id : next.partitions())
     if (!own_.topics.contains(id.topic))
       into_.open(id);
-  round_.has_changed = next.write(into_.data());
+  round_.has_changed = next.write(into_.data(), this_moment());
   const auto before = std::exchange(own_, std::move(next));
   round_.has_changed_topics =
       before.deleted != own_.deleted || before.partitions() != own_.partitions();
