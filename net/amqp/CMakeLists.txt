@@ -2,7 +2,7 @@
 set(shared_sources memory_publisher.cpp memory_queues.cpp queue_in_memory.cpp
                    bridge.cpp broker.cpp catalog.cpp exchange_desk.cpp letter_forwarder.cpp publisher.cpp
                    queue_abandoned.cpp queue_desk.cpp queue_keeper.cpp queue_removal.cpp queue_settings.cpp vhost_handler.cpp)
-set(connection_sources consuming_get.cpp message_source.cpp
+set(connection_sources consuming_get.cpp ignored_acks.cpp message_source.cpp
                        channel.cpp connection.cpp connection_opening.cpp consuming.cpp declaring_exchanges.cpp
                        declaring_queues.cpp gateway.cpp scope.cpp publishing.cpp served_connection.cpp subscription.cpp
                        admission.cpp definition_handler.cpp definition_changes.cpp stream_reading.cpp queue_restore.cpp)

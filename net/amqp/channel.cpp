@@ -312,7 +312,7 @@ task<verdict> channel::commit() {
 task<verdict> channel::serve_plain(method_id which) {
   if (which == id::channel_close) {
     co_await wind_up(leaving::closed);
-    if (scope_.failed) // a publish has failed meanwhile, and both sides close
+    if (scope_.failed) // a publish or an ack has failed, and both sides close
       scope_.client.write_refusal(scope_.number, *scope_.failed);
     if (!scope_.client.failed)
       scope_.answer(id::channel_close_ok);
@@ -352,6 +352,10 @@ task<> channel::wind_up(leaving how) {
   co_await drain();
   for (const auto& each : consumed)
     co_await declaring_.consumer_left(each, left_at);
+  if (scope_.failed || scope_.client.failed || scope_.client.is_mute)
+    co_return;
+  const auto why = co_await scope_.ignored.check(scope_.all.sessions);
+  refuse_unless_fine(why, id::basic_ack);
 }
 
 task<> channel::close_for_fault() {

@@ -3,6 +3,7 @@
 
 #include "actors/rules/amqp/methods.hpp"
 #include "net/amqp/broker.hpp"
+#include "net/amqp/ignored_acks.hpp"
 #include "net/amqp/open_calls.hpp"
 #include "net/frontend/connection.hpp"
 
@@ -127,6 +128,7 @@ public:
   const std::shared_ptr<channel_scope*> alive = std::make_shared<channel_scope*>(this);
   open_calls unanswered{all.on()}; ///< publishes, and calls to subscriptions but for acks
   open_calls acks{all.on()};
+  ignored_acks ignored;
   /// Why something of the transaction that is being committed did not take effect.
   std::optional<failure> incomplete;
   bool is_transactional = false;

@@ -192,15 +192,21 @@ void subscription::send(std::uint32_t partition, settle_request request) {
   const auto requeue = request.kind == settle_kind::nack
                            ? std::optional{scope_.client.publishes.begin()}
                            : std::nullopt;
-  source_->settle(partition, std::move(request),
-                  [then = counted_call(among), alive = scope_.alive,
-                   requeue](const result<settle_outcome>& outcome) {
-                    if (requeue && *alive)
-                      (*alive)->client.publishes.end(*requeue);
-                    const bool is_settled =
-                        outcome && outcome->why.code == ec::none && outcome->lost.empty();
-                    then(is_settled ? result<void>{} : failure{ec::lease_lost, {}});
-                  });
+  // A stream's consumer has a group of its own, and `no-ack` promises nothing.
+  const bool is_promised = request.kind == settle_kind::ack && !terms_.no_ack &&
+                           !terms_.queue->terms.is_stream && !terms_.queue->in_memory;
+  const auto end = request.ranges.back().end;
+  source_->settle(
+      partition, std::move(request),
+      [then = counted_call(among), alive = scope_.alive, requeue, partition, end,
+       queue = is_promised ? terms_.queue : nullptr](const result<settle_outcome>& outcome) {
+        if (requeue && *alive)
+          (*alive)->client.publishes.end(*requeue);
+        const bool is_settled = outcome && outcome->why.code == ec::none && outcome->lost.empty();
+        if (!is_settled && queue && *alive)
+          (*alive)->ignored.note(*queue, partition, end);
+        then(is_settled ? result<void>{} : failure{ec::lease_lost, {}});
+      });
 }
 
 /// The leader extends whatever this consumer holds, and passes over the rest.

@@ -14,7 +14,7 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import bodies_of, confirming, connect, exists, next_message, refused  # noqa: E402
+from clients import bodies_of, confirming, connect, exists, next_message, ready_in, refused  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster import Cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
@@ -97,6 +97,33 @@ def limits_and_order_outlast_their_leader(cluster: Cluster, addresses: dict[str,
     cluster.await_in_sync()
 
 
+def close_ok_follows_only_acks_that_hold(cluster: Cluster, address: str) -> None:
+    with connect(address) as connection:
+        channel = confirming(connection)
+        channel.queue_declare("moved")
+        for body in "123":
+            channel.basic_publish("", "moved", body)
+        other = connect(address)
+        late, of_other, overtaken = connection.channel(), other.channel(), connection.channel()
+        tags = [(each, next_message(each, "moved")[0].delivery_tag) for each in (late, of_other, overtaken)]
+        leader = cluster.leader("moved")
+        cluster.call("partition", "move", "moved", "0", "--to", ",".join(sorted(cluster.nodes, key=lambda name: name == leader)))
+        until("the leases have ended", lambda: ready_in(channel, "moved") == 3)
+        for each, tag in tags:
+            each.basic_ack(tag)
+        with refused(connection, 406, "may be redelivered"):
+            late.close()
+        try:
+            other._impl._channels.clear()  # as clients do that close only the connection
+            other.close()
+            must("a connection's close fails too", False)
+        except pika.exceptions.ConnectionClosedByBroker as closed:
+            must("a connection's close fails with 406", closed.reply_code == 406, closed)
+        must("the messages come again", bodies_of(channel, "moved") == list("123"))
+        channel.close()
+        overtaken.close()
+
+
 def owed_letters_outlast_their_policy_and_their_leader(cluster: Cluster, addresses: dict[str, str]) -> None:
     cluster.call("amqp", "policy", "set", "owed", "^owed$", '{"dead-letter-exchange": "missing"}')
     with connect(addresses["1"]) as connection:
@@ -159,6 +186,7 @@ def main() -> None:
         a_killed_leader_costs_other_clients_only_time(cluster, addresses)
         say("a killed leader loses and doubles nothing")
         limits_and_order_outlast_their_leader(cluster, addresses)
+        close_ok_follows_only_acks_that_hold(cluster, addresses["1"])
         owed_letters_outlast_their_policy_and_their_leader(cluster, addresses)
         status, said = cluster.try_call("audit", "--json")
         must("the books balance", status == 0, said)
