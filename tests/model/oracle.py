@@ -201,7 +201,7 @@ class Topic:
         if outcome == "ack":
             group.excuse(ACKED, numbers)
             group.left |= numbers if answered else set()
-            group.acked |= numbers if answered and all(leases) else set()
+            group.acked |= numbers if answered else set()
         elif outcome == "reject":
             group.dying |= numbers
             if self.may_be_in_memory():

@@ -122,7 +122,7 @@ class World:
 
     def dead_letters(self, topic: Topic, group: str) -> set[int]:
         found: set[int] = set()
-        if not self.rabbitmq and not (group == QUEUE and (topic.kind == "stream" or topic.is_exclusive)):
+        if not self.rabbitmq and not (group == QUEUE and (topic.kind == "stream" or topic.may_be_in_memory())):
             self.insist(lambda: found.update(http_api.dead_letters(self.address("http"), topic.name, group)), ["404"])
         topic.ever_dead |= found
         return found

@@ -57,7 +57,8 @@ def undo_purge(world: World, topic: Topic, group: str = "billing") -> bool:
         return False
     world.stop_clients(topic, group)
     topic.replay()
-    is_done = world.command("trash", "restore", topic.name, "--group", group, refusals=(*MISSING, "not_found", "failed"))
+    is_done = world.command("trash", "restore", topic.name, "--group", group,
+                            refusals=(*MISSING, "not_found", "failed", "limit_reached"))
     if is_done:
         topic.undo_purge(group)
     return is_done
