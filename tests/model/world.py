@@ -156,8 +156,8 @@ class World:
 
     def note_outcome(self, reading: Reading) -> None:
         topic = self.oracle.topics[reading.topic]
-        if reading.outcome == "reject":
-            self.apply_settings()  # a discard may have come first
+        if reading.deliveries:
+            self.apply_settings()  # a discard may have come first, or a dead letter may have arrived during the step
         if reading.group in topic.groups:
             topic.settle(reading.group, reading.numbers(), reading.outcome, reading.answered)
 
