@@ -12,7 +12,7 @@ from pathlib import Path
 import features
 from clients import http_api
 from ending import finish
-from oracle import CONFIRMED, EXPIRED, OVERFLOW, RETENTION, UNUSED, Finding
+from oracle import CONFIRMED, EXPIRED, RETENTION, UNUSED, Finding
 from planner import Plan
 from steps import KINDS, Step
 from steps.backing_up import remember
@@ -88,15 +88,14 @@ def play(world: World, plan: Plan) -> set[int]:
 
 
 def unseen(world: World) -> set[int]:
-    """The confirmed messages that no client got, without those that the brokers may drop differently: the head of a queue
-    with priorities, also behind its dead-letter exchange; a stream's old messages, which RabbitMQ removes in segments; those
-    of a queue that expires, which RabbitMQ notices some seconds late; and those that expire again behind a dead-letter
-    exchange, where RabbitMQ's arrive later, because they expire only at the head of a queue."""
-    has_priorities = any("max-priority" in each.arguments for each in world.oracle.topics.values())
-    exempt = {RETENTION, UNUSED, *[OVERFLOW] * has_priorities}
-    return {debt.message.number for _, debt in world.oracle.debts()
-            if debt.message.state == CONFIRMED and not debt.excuses & {*exempt, *[EXPIRED] * debt.may_be_gone}
-            and not (has_priorities and debt.may_be_gone and debt.excuses)} - world.seen
+    """The confirmed messages that no client got, without those that the brokers may drop differently: all, once a queue with
+    priorities has overflowed, since each keeps others; a stream's old messages, which RabbitMQ removes in segments; those of a
+    queue that expires, which RabbitMQ notices some seconds late; and those that expire again behind a dead-letter exchange,
+    where RabbitMQ's arrive later, because they expire only at the head of a queue."""
+    if world.oracle.has_overflowed_with_priorities:
+        return set()
+    return {debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED
+            and not debt.excuses & {RETENTION, UNUSED, *[EXPIRED] * debt.may_be_gone}} - world.seen
 
 
 @dataclasses.dataclass

@@ -219,6 +219,7 @@ class Oracle:
         self.topics: dict[str, Topic] = {}
         self.policies: dict[str, Policy] = {}
         self.orphans: list[tuple[str, Group]] = []  # of topics that were deleted or have vanished
+        self.has_overflowed_with_priorities = False
 
     def settings(self, topic: Topic) -> Settings:
         return effective(topic.name, topic.kind, topic.arguments, self.policies) if topic.kind else {}
@@ -292,7 +293,9 @@ class Oracle:
         if target and not topic.may_be_in_memory():
             queue.protected |= queue.debts.keys()
         expired = {number for number, at in queue.expires_at.items() if at <= now}
-        for why, numbers in (EXPIRED, expired), (OVERFLOW, set(overflowing(queue, settings))):
+        overflowed = set(overflowing(queue, settings))
+        self.has_overflowed_with_priorities |= bool(overflowed) and "max-priority" in settings
+        for why, numbers in (EXPIRED, expired), (OVERFLOW, overflowed):
             queue.dying |= numbers
             queue.excuse(why, numbers - queue.protected)
         queue.is_fragile |= "delivery-limit" in settings
