@@ -304,8 +304,11 @@ class Oracle:
             debt.may_be_gone = True
             if target in self.topics:
                 debt.message.in_turn, debt.message.may_repeat = False, True
-                self.topics[target].groups[QUEUE].debts.setdefault(number, debt)
-                self.topics[target].groups[QUEUE].is_jumbled = True
+                receiver = self.topics[target].groups[QUEUE]
+                receiver.debts.setdefault(number, debt)
+                receiver.is_jumbled = True
+                if "dead-letter-routing-key" not in self.settings(self.topics[target]):
+                    receiver.protected.discard(number)  # it may arrive only now
 
     def debts(self) -> Iterator[tuple[str, Debt]]:
         """Each with its group, as TOPIC/GROUP."""
