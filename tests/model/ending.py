@@ -102,6 +102,7 @@ def check_audit(world: World) -> None:
         for name, group in topic.groups.items() if not world.was_restored else ():
             counts[f"settled by {name}"] = (
                 sum(each["acked"] + each["skipped"] + each["dropped_unread"] + each["dead"] + each["purged"]
+                    + each["filtered"] * group.has_lost_leases
                     for partition in partitions for each in partition["groups"] if each["group"] == name),
                 # Kafka's consumers also read records that are still in the log, but that their group was never owed.
                 len(group.acked & group.debts.keys() & {each.number for each in topic.messages if not each.may_repeat}))

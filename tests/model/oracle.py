@@ -61,6 +61,7 @@ class Group:
     acked: set[int] = dataclasses.field(default_factory=set)  # with an answer
     rejected: set[int] = dataclasses.field(default_factory=set)  # dead letters for certain, which no discard touches
     held: dict[int, bool] = dataclasses.field(default_factory=dict)  # and whether the lease certainly lasts
+    has_lost_leases: bool = False  # a discard may have settled messages before their acks did
     # Only for a queue:
     left: set[int] = dataclasses.field(default_factory=set)  # what no longer counts against its limit
     expires_at: dict[int, float] = dataclasses.field(default_factory=dict)
@@ -196,6 +197,7 @@ class Topic:
         """`outcome`: ack, reject, requeue or disconnect"""
         group = self.groups[name]
         leases = [group.held.pop(number, True) for number in numbers]
+        group.has_lost_leases |= not all(leases)
         if self.kind == "stream" and name == QUEUE:  # reading takes nothing away
             return
         if outcome == "ack":
