@@ -203,7 +203,8 @@ def little_memory(scene, nodes, line):
         return used_kb * 1024 + int(line.how) * 1024 * 1024
 
     def forget_pages(node):
-        for path in scene.cluster.data(node).rglob("*"):
+        # Unlike rglob, os.walk passes over a folder that the node has just removed.
+        for path in [os.path.join(folder, name) for folder, _, names in os.walk(scene.cluster.data(node)) for name in names]:
             with contextlib.suppress(OSError):  # it may be gone by now
                 file = os.open(path, os.O_RDONLY)
                 os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
