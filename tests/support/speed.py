@@ -13,8 +13,8 @@ from support.programs import CommandLine, Word
 def evict(source: Path) -> None:
     """Takes the files of a folder out of the page cache."""
     os.sync()
-    for path in source.rglob("*"):
-        with contextlib.suppress(OSError), open(path, "rb") as file:  # a folder, or a file that the node has removed
+    for path in [Path(folder, name) for folder, _, names in os.walk(source) for name in names]:  # rglob fails if a folder goes
+        with contextlib.suppress(OSError), open(path, "rb") as file:  # the node may have removed it
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
