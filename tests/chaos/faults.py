@@ -14,6 +14,7 @@ import typing
 
 from full_disk import SmallDisks
 from supervised import ending
+from support.speed import forget_pages
 from support.zookeeper import ZOOKEEPER
 from unsynced import forget_unsynced
 
@@ -202,14 +203,7 @@ def little_memory(scene, nodes, line):
         used_kb = next(int(row.split()[1]) for row in status.splitlines() if row.startswith("VmData:"))
         return used_kb * 1024 + int(line.how) * 1024 * 1024
 
-    def forget_pages(node):
-        # Unlike rglob, os.walk passes over a folder that the node has just removed.
-        for path in [os.path.join(folder, name) for folder, _, names in os.walk(scene.cluster.data(node)) for name in names]:
-            with contextlib.suppress(OSError):  # it may be gone by now
-                file = os.open(path, os.O_RDONLY)
-                os.posix_fadvise(file, 0, 0, os.POSIX_FADV_DONTNEED)
-                os.close(file)
-    return limited(scene, nodes, line, resource.RLIMIT_DATA, limit_of, forget_pages)
+    return limited(scene, nodes, line, resource.RLIMIT_DATA, limit_of, lambda node: forget_pages(scene.cluster.data(node)))
 
 
 def few_files(scene, nodes, line):

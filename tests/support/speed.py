@@ -10,12 +10,17 @@ from support.checks import must
 from support.programs import CommandLine, Word
 
 
-def evict(source: Path) -> None:
-    """Takes the files of a folder out of the page cache."""
-    os.sync()
+def forget_pages(source: Path) -> None:
+    """Takes the clean pages of a folder's files out of the page cache."""
     for path in [Path(folder, name) for folder, _, names in os.walk(source) for name in names]:  # rglob fails if a folder goes
         with contextlib.suppress(OSError), open(path, "rb") as file:  # the node may have removed it
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def evict(source: Path) -> None:
+    """Takes the files of a folder out of the page cache."""
+    os.sync()
+    forget_pages(source)
 
 
 def timed(cli: CommandLine, source: Path, *words: Word) -> dict[str, float]:
