@@ -18,7 +18,7 @@ from finalize_test import await_whole, start_sample  # noqa: E402
 from release_samples import CURRENT, RELEASES, channel_to, format_of, versions  # noqa: E402
 from support import cluster_up, kafka_brokers  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster import Cluster  # noqa: E402
+from support.cluster import Cluster, a_cluster  # noqa: E402
 from support.programs import CommandLine, parse_bin  # noqa: E402
 from support.zookeeper import ZOOKEEPER  # noqa: E402
 
@@ -128,41 +128,62 @@ def one_node_serves_amqp(binaries: pathlib.Path, work: pathlib.Path) -> None:
     say("a cluster of one node serves AMQP")
 
 
-def an_outdated_standby_revives_no_policy(binaries: pathlib.Path, work: pathlib.Path) -> None:
-    """The newer standby has never seen the policy, and the source is not finalized, so nothing has a revision."""
-    source = cluster_up.Cluster(binaries, work / "source")
-    site = Cluster(binaries, work)
+def policies(cluster: CommandLine) -> dict[str, Any]:
+    return {each["policy"]: each["definition"] for each in cluster.objects("amqp", "policy", "list")}
 
+
+def change_policies_between_standbys(source: CommandLine, site: Cluster) -> dict[str, Any]:
+    """The newer standby never sees the deleted policy. @returns the last policies"""
     def set_limit(policy: str, limit: int) -> None:
-        source.cli.call("amqp", "policy", "set", policy, "^none$", f'{{"max-length": {limit}}}', "--yes")
-
-    def policies(of: CommandLine) -> dict[str, Any]:
-        return {each["policy"]: each["definition"] for each in of.objects("amqp", "policy", "list")}
+        source.call("amqp", "policy", "set", policy, "^none$", f'{{"max-length": {limit}}}', "--yes")
 
     def update_standby(node: str) -> None:
-        source.cli.call("restore", "--from-cluster", ",".join(source.servers), "--into", site.data(node))
+        source.call("restore", "--from-cluster", source.environment["WAYBILL_SERVERS"], "--into", site.data(node))
 
-    try:
-        start_sample(source, RELEASES["0.2.0"], binaries)
-        await_whole(source)
-        for name in "kept", "changed", "deleted":
-            set_limit(name, 2)
-        update_standby("1")
-        source.cli.call("amqp", "policy", "delete", "deleted", "--yes")
-        set_limit("changed", 1000)
-        update_standby("2")
-        newest = policies(source.cli)
-    finally:
-        source.end_if_alive(signal.SIGTERM)
+    for name in "kept", "changed", "deleted":
+        set_limit(name, 2)
+    update_standby("1")
+    source.call("amqp", "policy", "delete", "deleted", "--yes")
+    set_limit("changed", 1000)
+    update_standby("2")
+    return policies(source)
+
+
+def take_over(site: Cluster, newest: dict[str, Any]) -> None:
+    """The outdated standby starts first."""
     try:
         site.start(ZOOKEEPER, "1")
         site.start()
         site.await_answers()
         site.call("cluster", "adopt", "--yes")
         until("the policies are the newer standby's", lambda: policies(site) == newest, details=lambda: policies(site))
+        until("the cluster is healthy", lambda: site.try_call("cluster", "status")[0] == 0,
+              details=lambda: site.try_call("cluster", "status")[1])
+        must("the policies are still the newer standby's", policies(site) == newest, policies(site))
     finally:
         site.kill()
+
+
+def an_outdated_standby_revives_no_policy(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    site = Cluster(binaries, work)
+    with a_cluster(binaries) as source:
+        source.call("topic", "create", "orders")
+        newest = change_policies_between_standbys(source, site)
+    take_over(site, newest)
     say("an outdated standby revives no policy")
+
+
+def nor_does_one_of_an_unfinalized_cluster(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    """There, policies have no revisions."""
+    source, site = cluster_up.Cluster(binaries, work / "source"), Cluster(binaries, work)
+    try:
+        start_sample(source, RELEASES["0.2.0"], binaries)
+        await_whole(source)
+        newest = change_policies_between_standbys(source.cli, site)
+    finally:
+        source.end_if_alive(signal.SIGTERM)
+    take_over(site, newest)
+    say("nor does one of an unfinalized cluster")
 
 
 def empty_nodes_finalize_nothing(binaries: pathlib.Path, work: pathlib.Path) -> None:
@@ -189,7 +210,7 @@ def empty_nodes_finalize_nothing(binaries: pathlib.Path, work: pathlib.Path) -> 
 def main() -> None:
     binaries = parse_bin(__doc__)
     for scene in (every_row_outlives_zookeeper, one_node_serves_amqp, an_outdated_standby_revives_no_policy,
-                  empty_nodes_finalize_nothing):
+                  nor_does_one_of_an_unfinalized_cluster, empty_nodes_finalize_nothing):
         with tempfile.TemporaryDirectory(prefix="waybill-metadata-") as folder:
             scene(binaries, pathlib.Path(folder))
 
