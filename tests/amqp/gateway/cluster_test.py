@@ -124,6 +124,30 @@ def close_ok_follows_only_acks_that_hold(cluster: Cluster, address: str) -> None
         overtaken.close()
 
 
+def a_new_leader_honors_the_lease_of_a_running_consumer(cluster: Cluster, address: str) -> None:
+    def outcomes() -> tuple[int, int]:
+        group = cluster.audit()[1]["slow-work", 0]["groups"][0]
+        return group["acked"], group["dead"]
+
+    cluster.call("topic", "create", "slow-work", "--partitions", "1")
+    cluster.call("group", "set", "slow-work", "workers", "--lease", "1m", "--attempts", "1")
+    leader = cluster.leader("slow-work")
+    with connect(address) as connection:
+        channel, tags = connection.channel(), []
+        channel.basic_consume("slow-work/workers", lambda _, delivery, *__: tags.append(delivery.delivery_tag))
+        cluster.call("group", "set", "slow-work", "workers", "--lease", "100ms")
+        order = sorted(cluster.nodes, key=lambda name: name == leader)
+        cluster.call("partition", "move", "slow-work", "0", "--to", ",".join(order))
+        until("the leader has changed", lambda: cluster.leader("slow-work") != leader)
+        cluster.call("publish", "slow-work", lines=["takes a second"])
+        until("it is delivered", lambda: connection.process_data_events() or tags)
+        cluster.call("publish", "slow-work", "--deliver-at", "1s", lines=["comes ten short leases later"])
+        until("both are delivered", lambda: connection.process_data_events() or len(tags) == 2)
+        channel.basic_ack(tags[1], multiple=True)
+        until("both are settled", lambda: sum(outcomes()) == 2)
+        must("the acknowledgements count", outcomes() == (2, 0), outcomes())
+
+
 def owed_letters_outlast_their_policy_and_their_leader(cluster: Cluster, addresses: dict[str, str]) -> None:
     cluster.call("amqp", "policy", "set", "owed", "^owed$", '{"dead-letter-exchange": "missing"}')
     with connect(addresses["1"]) as connection:
@@ -187,6 +211,7 @@ def main() -> None:
         say("a killed leader loses and doubles nothing")
         limits_and_order_outlast_their_leader(cluster, addresses)
         close_ok_follows_only_acks_that_hold(cluster, addresses["1"])
+        a_new_leader_honors_the_lease_of_a_running_consumer(cluster, addresses["1"])
         owed_letters_outlast_their_policy_and_their_leader(cluster, addresses)
         status, said = cluster.try_call("audit", "--json")
         must("the books balance", status == 0, said)
