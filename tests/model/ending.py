@@ -15,7 +15,8 @@ SILENCE_MAX = 12  # seconds without a delivery, while messages are owed; a dead 
 RESCUE = "rescued"
 
 
-def settle_down(world: World) -> None:
+def settle_down(world: World) -> set[int]:
+    """@returns the messages that consumers had not settled by then"""
     ended = time.monotonic()
     if world.is_wrecked:
         restore(world)
@@ -32,10 +33,12 @@ def settle_down(world: World) -> None:
         time.sleep(max(0, ended + TIMERS - time.monotonic()))
     world.poll_holders()
     world.apply_settings()
+    held = {number for holder, _ in world.holders for number in holder.reading.numbers()}
     while world.holders:
         world.release(world.holders[0][0], "ack")
     for topic in world.oracle.topics.values():
         world.stop_instance(topic)
+    return held
 
 
 def drain_group(world: World, topic: Topic, name: str) -> set[int]:
@@ -142,10 +145,10 @@ def check_trash(world: World) -> None:
 
 def finish(world: World, features: set[str]) -> set[int]:
     """@returns the messages that the broker had kept until the end"""
-    settle_down(world)
+    held = settle_down(world)
     if not world.rabbitmq:
         add_latecomers(world, "latecomer", False)
-    kept = drain(world)
+    kept = held | drain(world)
     if not world.rabbitmq:
         if any(each.keeps for each in world.oracle.topics.values()):
             add_latecomers(world, "replay", True)

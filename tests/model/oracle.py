@@ -221,7 +221,7 @@ class Oracle:
         self.topics: dict[str, Topic] = {}
         self.policies: dict[str, Policy] = {}
         self.orphans: list[tuple[str, Group]] = []  # of topics that were deleted or have vanished
-        self.has_overflowed_with_priorities = False
+        self.incomparable: set[str] = set()  # queues that overflowed with priorities, and their dead-letter targets
 
     def settings(self, topic: Topic) -> Settings:
         return effective(topic.name, topic.kind, topic.arguments, self.policies) if topic.kind else {}
@@ -296,7 +296,8 @@ class Oracle:
             queue.protected |= queue.debts.keys()
         expired = {number for number, at in queue.expires_at.items() if at <= now}
         overflowed = set(overflowing(queue, settings))
-        self.has_overflowed_with_priorities |= bool(overflowed) and "max-priority" in settings
+        if overflowed and "max-priority" in settings or topic.name in self.incomparable:
+            self.incomparable |= {topic.name, target or topic.name}
         for why, numbers in (EXPIRED, expired), (OVERFLOW, overflowed):
             queue.dying |= numbers
             queue.excuse(why, numbers - queue.protected)

@@ -104,6 +104,14 @@ class Queues(Case):
         target.settle(QUEUE, {1}, "ack", True)
         self.assertEqual(self.owed("jobs/queue", 2), [])
 
+    def test_an_overflow_with_priorities_leaves_other_queues_comparable(self) -> None:
+        self.queue("failed", {})
+        self.publish(self.queue("plain", {"max-length": 1}), 2)
+        self.publish(self.queue("within", {"max-length": 2, "max-priority": 9}), 2)
+        self.publish(self.queue("ranked", {"max-length": 1, "max-priority": 9, "dead-letter-routing-key": "failed"}), 2)
+        self.oracle.apply_settings(0)
+        self.assertEqual(self.oracle.incomparable, {"ranked", "failed"})
+
     def test_a_queue_takes_the_best_policy_that_suits_its_type(self) -> None:
         policies = {"mirror": Policy(".*", {"ha-mode": "all"}, 1), "short": Policy(r"\Ajobs\z", {"max-length": 2}, 0)}
         self.assertEqual(effective("jobs", "quorum", {"max-length": 8}, policies), {"max-length": 2})
