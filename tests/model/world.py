@@ -150,6 +150,7 @@ class World:
     def note_deliveries(self, reading: Reading, checks_order: bool = True) -> None:
         """The order is known only of a consumer that ran while no other did."""
         self.seen |= reading.numbers()
+        reading.noted = len(reading.deliveries)
         if not self.rabbitmq:
             self.oracle.topics[reading.topic].deliver(reading.group, reading.numbers())
             self.oracle.topics[reading.topic].check_order(reading.group, reading.deliveries * checks_order)
@@ -165,13 +166,13 @@ class World:
         if self.is_faulty:
             self.apply_settings()  # a subscription may have had no credit when the last messages came
         for holder, _ in list(self.holders):
-            reading, known = holder.reading, len(holder.reading.deliveries)
             try:
                 holder.poll()
             except Refused:
                 self.release(holder, "disconnect")
-                continue
-            news = dataclasses.replace(reading, deliveries=reading.deliveries[known:])
+        for reading in [holder.reading for holder, _ in self.holders]:  # a poll serves all holders of its connection
+            news = dataclasses.replace(reading, deliveries=reading.deliveries[reading.noted:])
+            reading.noted = len(reading.deliveries)
             self.note_deliveries(news, checks_order=False)
             self.meet("hold", *[reading.topic] * bool(news.deliveries))
             self.oracle.topics[reading.topic].hold(reading.group, news.numbers(), not self.is_faulty)

@@ -50,6 +50,7 @@ class Reading:
     outcome: str  # ack, reject, requeue or disconnect
     deliveries: list[tuple[int, bool]] = dataclasses.field(default_factory=list)  # number, and whether it is a first attempt
     answered: bool = False
+    noted: int = 0  # how many of the deliveries the oracle knows
 
     def receive(self, body: str | bytes, is_first: bool) -> None:
         self.deliveries.append((number_of(body), is_first))
