@@ -138,7 +138,14 @@ class Topic:
         return any(f"purge {self.name}/{name}" in debt.excuses for debt in self.groups[name].debts.values())
 
     def undo_purge(self, name: str) -> None:
-        for debt in self.groups[name].debts.values():
+        """If the purge took nothing, the command restores what the filter has taken, for this group alone."""
+        debts = self.groups[name].debts
+        is_certain = any(debt.excuses == {f"purge {self.name}/{name}"} and debt.message.state == CONFIRMED
+                         and not debt.may_be_gone for debt in debts.values())
+        for number, debt in debts.items():
+            if FILTER in debt.excuses and not is_certain:
+                debt.may_be_gone = True
+                self.unread.debts.pop(number, None)
             if debt.message.state != UNDECIDED:
                 debt.excuses.discard(f"purge {self.name}/{name}")
 

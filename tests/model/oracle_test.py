@@ -62,6 +62,17 @@ class Groups(Case):
         topic.undo_purge("a")
         self.assertEqual(self.owed("orders/a"), [1, 2])
 
+    def test_a_restore_takes_filtered_messages_from_new_groups_only_after_an_empty_purge(self) -> None:
+        for purged, left in (0, []), (1, [3]):
+            topic = Topic("orders", groups={"a": Group(tag="red")})
+            self.oracle.topics["orders"] = topic
+            self.publish(topic, purged, tag="red")
+            topic.purge("a")
+            self.publish(topic, 1, tag="blue")
+            self.oracle.apply_settings(0)
+            topic.undo_purge("a")
+            self.assertEqual([each.number for each in topic.for_new_groups() if each.tag == "blue"], left)
+
     def test_retention_excuses_only_what_is_old_enough(self) -> None:
         topic = self.topic("a")
         topic.retain_age = 5

@@ -69,6 +69,7 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
     if group == QUEUE or not knows(topic, group):
         return False
     world.stop_clients(topic, group)
+    world.note_dead_letters(topic)  # they go with the group
     if not world.command("group", "delete", topic.name, group, "--yes") and not world.was_repeated:
         return False
     world.apply_settings()
