@@ -88,10 +88,10 @@ def play(world: World, plan: Plan) -> set[int]:
 
 
 def unseen(world: World) -> set[int]:
-    """The confirmed messages that no client got, without those that the brokers may drop differently: those of a queue with
-    priorities that has overflowed, since each keeps others; a stream's old messages, which RabbitMQ removes in segments; those
-    of a queue that expires, which RabbitMQ notices some seconds late; and those that expire again behind a dead-letter
-    exchange, where RabbitMQ's arrive later, because they expire only at the head of a queue."""
+    """The confirmed messages that no client got, without those that the brokers may drop differently: those of an
+    incomparable queue; a stream's old messages, which RabbitMQ removes in segments; those of a queue that expires, which
+    RabbitMQ notices some seconds late; and those that expire again behind a dead-letter exchange, where RabbitMQ's arrive later,
+    because they expire only at the head of a queue."""
     exempt = {debt.message.number for group, debt in world.oracle.debts() if group.split("/")[0] in world.oracle.incomparable}
     return {debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED
             and not debt.excuses & {RETENTION, UNUSED, *[EXPIRED] * debt.may_be_gone}} - exempt - world.seen

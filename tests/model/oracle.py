@@ -67,6 +67,7 @@ class Group:
     expires_at: dict[int, float] = dataclasses.field(default_factory=dict)
     dying: set[int] = dataclasses.field(default_factory=set)  # what may be on its way to a dead-letter exchange
     protected: set[int] = dataclasses.field(default_factory=set)  # what was here while it had such an exchange
+    has_kept_letters: bool = False  # without a route; RabbitMQ drops those
     is_fragile: bool = False  # it has so few attempts that any message may die
     is_jumbled: bool = False  # nobody knows which messages are the oldest
 
@@ -228,7 +229,7 @@ class Oracle:
         self.topics: dict[str, Topic] = {}
         self.policies: dict[str, Policy] = {}
         self.orphans: list[tuple[str, Group]] = []  # of topics that were deleted or have vanished
-        self.incomparable: set[str] = set()  # queues that overflowed with priorities, and their dead-letter targets
+        self.incomparable: set[str] = set()  # the queues whose messages may differ from RabbitMQ's by design
 
     def settings(self, topic: Topic) -> Settings:
         return effective(topic.name, topic.kind, topic.arguments, self.policies) if topic.kind else {}
@@ -308,6 +309,10 @@ class Oracle:
         for why, numbers in (EXPIRED, expired), (OVERFLOW, overflowed):
             queue.dying |= numbers
             queue.excuse(why, numbers - queue.protected)
+        queue.has_kept_letters |= target not in self.topics and bool(queue.dying & queue.protected)
+        if queue.has_kept_letters and target in self.topics and any(overflowing(self.topics[target].groups[QUEUE],
+                                                                                self.settings(self.topics[target]))):
+            self.incomparable.add(target)  # those letters have taken room there
         queue.is_fragile |= "delivery-limit" in settings
         for number in queue.debts.keys() if queue.is_fragile else queue.debts.keys() & queue.dying:
             debt = queue.debts[number]

@@ -123,6 +123,15 @@ class Queues(Case):
         self.oracle.apply_settings(0)
         self.assertEqual(self.oracle.incomparable, {"ranked", "failed"})
 
+    def test_a_queue_is_comparable_until_it_overflows_with_letters_that_had_no_route(self) -> None:
+        self.publish(self.queue("jobs", {"message-ttl": 1000, "dead-letter-routing-key": "failed"}), 1)
+        self.oracle.apply_settings(2)
+        target = self.queue("failed", {"max-length": 2})
+        for count, incomparable in (1, set()), (1, {"failed"}):
+            self.publish(target, count)
+            self.oracle.apply_settings(2)
+            self.assertEqual(self.oracle.incomparable, incomparable)
+
     def test_a_queue_takes_the_best_policy_that_suits_its_type(self) -> None:
         policies = {"mirror": Policy(".*", {"ha-mode": "all"}, 1), "short": Policy(r"\Ajobs\z", {"max-length": 2}, 0)}
         self.assertEqual(effective("jobs", "quorum", {"max-length": 8}, policies), {"max-length": 2})
