@@ -42,11 +42,12 @@ def take(world: World, step: Step) -> None:
             return
         arguments["topic"] = world.oracle.topics[name]
     world.apply_settings()
+    earlier = set(world.oracle.topics)  # a restore ends exclusive queues
     if (unused := kind.action(world, **arguments)) is not False and not kind.assists:
         used = {*kind.features[:1], *(feature for parameter, value in step.arguments.items() if parameter in kind.choices
                                       for feature in kind.choices[parameter].features_used_by(value))}
         for feature in used - (unused if isinstance(unused, set) else set()):
-            world.meet(feature, *([name] if name else world.oracle.topics))
+            world.meet(feature, *([name] if name else earlier | world.oracle.topics.keys()))
     world.check_processes()
     world.check_owner()
     world.poll_holders()
