@@ -2,9 +2,8 @@
 // node stops in between, a declaration of the queue takes the topic over with its messages.
 #include "net/amqp/queue_restore.hpp"
 
+#include "actors/rules/amqp/saved_queue.hpp"
 #include "net/amqp/scope.hpp"
-
-#include <sstream>
 
 namespace waybill::amqp {
 
@@ -12,24 +11,6 @@ namespace {
 
 /// The records of 1,000 deleted queues must fit a backup's catalog.
 constexpr std::size_t saved_bindings_bytes_max = 16u << 10;
-
-struct saved_queue {
-  std::optional<queue_record> queue;
-  std::vector<binding_record> bindings;
-};
-
-saved_queue parse_saved(const std::string& definitions) {
-  saved_queue found;
-  std::istringstream lines{definitions};
-  for (std::string line; std::getline(lines, line);) {
-    const auto record = parse_record(line);
-    if (const auto* const queue = std::get_if<queue_record>(&record))
-      found.queue = *queue;
-    else if (const auto* const binding = std::get_if<binding_record>(&record))
-      found.bindings.push_back(*binding);
-  }
-  return found;
-}
 
 /// The queue comes back without its connection, and as if it had had no consumer yet. Under another
 /// name or without its owner, bindings would only fill it with messages that nobody expects there.

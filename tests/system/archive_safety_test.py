@@ -167,6 +167,74 @@ def until_has_the_settings_of_that_time(binaries: pathlib.Path, work: pathlib.Pa
         must("a grant that was withdrawn earlier stays withdrawn", shop["grants"] == ["publish *"], shop)
 
 
+def until_has_a_queue_that_no_backup_saw_outside_the_trash(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    def queues(cli: CommandLine) -> dict[tuple[str, str], object]:
+        return {(vhost, each["name"]): (each["topic"], each["arguments"]) for vhost in ("/", "shop")
+                for each in cli.objects("amqp", "queues", "--vhost", vhost)}
+
+    with running(binaries, work / "data") as cli:
+        cli.call("topic", "create", "other")
+        cli.call("backup", "run", work / "begun-before")
+        cli.call("amqp", "vhost", "create", "shop")
+        cli.call("amqp", "declare", "exchange", "events")
+        for vhost, name in ("/", "deleted"), ("/", "replaced"), ("shop", "mail"):
+            cli.call("amqp", "declare", "queue", name, "--vhost", vhost, "--arguments", '{"x-max-length": 100}')
+        cli.call("amqp", "bind", "events", "deleted", "--routing-key", "early")
+        wanted = queues(cli)
+        topics = [each["topic"] for vhost in ("/", "shop") for each in cli.objects("amqp", "queues", "--vhost", vhost)]
+        for topic in topics:
+            cli.call("publish", topic, lines=["confirmed"])
+        then = a_time_between_commands()
+        cli.call("amqp", "bind", "events", "deleted", "--routing-key", "late")
+        for name in "deleted", "replaced":
+            cli.call("amqp", "delete", "queue", name, "--yes")
+        cli.call("amqp", "declare", "queue", "replaced")
+        cli.call("amqp", "vhost", "delete", "shop", "--yes")
+        for archive in "begun-before", "begun-after":
+            cli.call("backup", "run", work / archive)
+            cli.call("restore", work / archive, "--into", work / f"{archive}-restored", "--until", then)
+    for archive in "begun-before", "begun-after":
+        with running(binaries, work / f"{archive}-restored") as cli:
+            bindings = [(each["destination"], each["routing_key"]) for each in cli.objects("amqp", "bindings")]
+            must("the binding of that time is back", bindings == [("deleted", "early")], bindings)
+            must("and so are the queues", len(wanted) == 3 and queues(cli) == wanted, queues(cli))
+            for topic in topics:
+                must("with their messages", cli.call("consume", topic, "--group", "queue", "--max", "1") == "confirmed\n")
+
+
+def until_has_a_queue_that_had_left_the_trash(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    def delete(name: str) -> None:
+        cli.call("amqp", "delete", "queue", name, "--yes")
+
+    names = ["changed", "deleted-again", "rivaled"]
+    with running(binaries, work / "data") as cli:
+        cli.call("topic", "create", "other")
+        for name in names:
+            cli.call("amqp", "declare", "queue", name)
+            cli.call("publish", name, lines=["first"])
+            delete(name)
+        cli.call("backup", "run", work / "archive")
+        [rivaled] = cli.objects("trash", "list", "rivaled")
+        for name in "changed", "deleted-again":
+            cli.call("trash", "restore", name)
+        cli.call("amqp", "declare", "queue", "rivaled")
+        cli.call("publish", "rivaled", lines=["of the rival"])
+        then = a_time_between_commands()
+        cli.call("topic", "set", "changed", "--keep", "1h")
+        delete("deleted-again")
+        delete("rivaled")
+        cli.call("trash", "restore", "rivaled", "--item", rivaled["item"])
+        cli.call("backup", "run", work / "archive")
+        status, said = cli.try_call("restore", work / "archive", "--into", work / "restored", "--until", then)
+        must("it names the doubts", status == 0 and said.count("left the trash") == len(names), said)
+    with running(binaries, work / "restored") as cli:
+        queues = sorted(each["name"] for each in cli.objects("amqp", "queues"))
+        must("the queues of that time are there", queues == names, queues)
+        bodies = [cli.call("consume", name, "--group", "queue", "--max", "1").strip() for name in names]
+        must("with their messages", bodies == ["first", "first", "of the rival"], bodies)
+        must("the other one is in the trash", [each["item"] for each in cli.objects("trash", "list")] == [rivaled["item"]])
+
+
 def the_pause_after_a_restore_outlives_a_restart(binaries: pathlib.Path, work: pathlib.Path) -> None:
     def waiting(cli: CommandLine) -> int:
         return sum(part["ready"] for part in cli.objects("group", "list", "brief")[0]["partitions"])
@@ -190,6 +258,7 @@ def main() -> None:
     binaries = parse_bin(__doc__)
     for scene in (a_missing_topic_is_not_a_deleted_one, damage_starts_a_new_base, a_damaged_base_outlives_an_empty_cluster,
                   a_bucket_expires_only_its_oldest_base, until_has_the_settings_of_that_time,
+                  until_has_a_queue_that_no_backup_saw_outside_the_trash, until_has_a_queue_that_had_left_the_trash,
                   the_pause_after_a_restore_outlives_a_restart):
         with tempfile.TemporaryDirectory(prefix="waybill-archive-") as folder:
             scene(binaries, pathlib.Path(folder))

@@ -2,8 +2,9 @@
 #include "apps/waybill/restore/catalog_as_of.hpp"
 
 #include "actors/access/user_records.hpp"
+#include "actors/coordination/known_topics.hpp"
 #include "actors/metadata/rows.hpp"
-#include "actors/rules/amqp/records.hpp"
+#include "actors/rules/amqp/saved_queue.hpp"
 #include "actors/rules/kafka/group_state.hpp"
 #include "net/admin/text.hpp"
 
@@ -45,6 +46,14 @@ std::optional<user> user_in(const std::string& key, const std::string& text) {
   return found ? std::optional{*found} : std::nullopt;
 }
 
+std::optional<known_topic> topic_in(const std::string& key, const std::string& text) {
+  const auto record = key.starts_with(topic_prefix) ? parse_topic_record(text) : failure{};
+  if (!record || record->deleted)
+    return std::nullopt;
+  return known_topic{record->deletion ? record->deletion->name : key.substr(topic_prefix.size()),
+                     *record};
+}
+
 class catalog_dating {
 public:
   catalog_dating(wall_time until, catalog_records before, const catalog_records& after)
@@ -56,12 +65,15 @@ public:
   }
 
   dated_catalog run() && {
+    for_each_change(topic_prefix, &catalog_dating::take_out_of_trash);
     for_each_change(topic_prefix, &catalog_dating::take_topic);
     for_each_change(security_prefix, &catalog_dating::take_user);
     for_each_change(kafka::group_prefix, &catalog_dating::take_group);
     for_each_change(amqp::record_prefix, &catalog_dating::take_binding);
     remove_uncertain_policies();
     for_each_change(amqp::record_prefix, &catalog_dating::take_definition);
+    for (const auto& [name, id] : saved_vhosts_)
+      found_.records.emplace(amqp::vhost_key(name), to_text(amqp::vhost_record{name, id}));
     if (const auto version = after_.find(std::string{version_key});
         needs_later_version_ && version != after_.end())
       found_.records[version->first] = version->second;
@@ -75,6 +87,10 @@ private:
     return revision != 0 && revision <= until_;
   }
 
+  [[nodiscard]] bool is_created(const topic_record& topic) const {
+    return static_cast<std::uint64_t>(topic.created.time_since_epoch().count()) <= until_;
+  }
+
   void for_each_change(std::string_view prefix, void (catalog_dating::*take)(text, text)) {
     for (const auto& [key, value] : after_)
       if (const auto had = found_.records.find(key);
@@ -82,10 +98,45 @@ private:
         (this->*take)(key, value);
   }
 
+  /// Whether another topic may have had its name at that time.
+  [[nodiscard]] bool has_rival(const known_topic& topic) const {
+    std::map<topic_id, topic_record> others; // the later record of each
+    for (const auto* const records : {&found_.records, &after_})
+      for (const auto& [key, value] : *records)
+        if (const auto other = topic_in(key, value); other && other->name == topic.name)
+          others[other->record.id] = other->record;
+    others.erase(topic.record.id);
+    return std::ranges::any_of(others, [this](const auto& each) {
+      return is_created(each.second) && !(each.second.deletion && is_due(each.second.revision));
+    });
+  }
+
+  /// Nothing says when a topic has left the trash, so it counts as new since the earlier catalog.
+  void take_out_of_trash(text key, text value) {
+    const auto later = topic_in(key, value);
+    const auto had = later ? earlier_topics_.find(later->record.id) : earlier_topics_.end();
+    if (had == earlier_topics_.end())
+      return;
+    const auto earlier = topic_in(had->second, found_.records[had->second]);
+    if (!earlier || !earlier->record.deletion || earlier->record.renames >= later->record.renames)
+      return;
+    const bool is_certain = is_due(later->record.revision);
+    const bool stays = !is_certain && has_rival(*later);
+    if (!is_certain)
+      found_.doubts.push_back("Topic " + admin::printable(later->name, 128) +
+                              " left the trash around that time. " +
+                              (stays ? "It is in the restored trash, since another had its name."
+                                     : "It is restored: delete it if you do not need it."));
+    if (stays)
+      return;
+    found_.records.erase(had->second);
+    earlier_topics_.erase(had);
+    found_.returned.insert(later->record.id);
+  }
+
   void take_topic(text key, text value) {
     const auto later = parse_topic_record(value);
-    if (!later || later->deleted ||
-        static_cast<std::uint64_t>(later->created.time_since_epoch().count()) > until_)
+    if (!later || later->deleted || !is_created(*later))
       return;
     const auto had = earlier_topics_.find(later->id);
     const bool is_new = had == earlier_topics_.end();
@@ -96,6 +147,8 @@ private:
       return void(found_.records[key] = value);
     // What was moved to the trash later gets its name back.
     const auto name = later->deletion ? later->deletion->name : key.substr(topic_prefix.size());
+    if (is_new && later->deletion)
+      take_saved_queue(amqp::parse_saved(later->deletion->definitions));
     const auto own_key = is_new ? topic_key(name) : had->second;
     const auto earlier = is_new ? failure{} : parse_topic_record(found_.records[own_key]);
     if (!is_new && (!earlier || earlier->id != later->id)) // a later topic has its name by then
@@ -112,6 +165,24 @@ private:
                               " was changed around that time. It has the settings that delete "
                               "least: check them with `waybill topic describe`.");
     found_.records[own_key] = to_text(record);
+  }
+
+  /// Of a queue that neither catalog has. Its virtual host may have been deleted with it.
+  void take_saved_queue(const amqp::saved_queue& saved) {
+    if (!saved.queue)
+      return;
+    take_queue(*saved.queue);
+    if (const auto& vhost = saved.queue->vhost; vhost != amqp::default_vhost)
+      saved_vhosts_[vhost] = amqp::entity_id{saved.queue->id.value ^ 1U}; // any unused id will do
+    for (const auto& each : saved.bindings)
+      take_binding(amqp::sharded_key_of(each), to_text(each));
+  }
+
+  /// A queue whose deletion began only afterwards.
+  void take_queue(amqp::queue_record queue) {
+    queue.stage = amqp::queue_stage::ready;
+    queue.is_abandoned = false;
+    found_.records[amqp::queue_key(queue.vhost, queue.name)] = to_text(queue);
   }
 
   /// A user's logins count from its creation on, or from later.
@@ -191,7 +262,10 @@ private:
     const auto* const policy = std::get_if<amqp::policy_record>(&record);
     if (std::holds_alternative<amqp::binding_record>(record))
       return;
-    if (is_due(revision) || (queue && new_topics_.contains(queue->topic_number)))
+    const bool is_new_queue = queue && new_topics_.contains(queue->topic_number);
+    if (is_new_queue && !is_due(revision) && queue->stage == amqp::queue_stage::deleting)
+      take_queue(*queue);
+    else if (is_due(revision) || is_new_queue)
       found_.records[key] = value;
     else if (policy && revision == 0 && can_discard(*policy))
       leave_out(*policy);
@@ -214,6 +288,7 @@ private:
   std::map<topic_id, std::string> earlier_topics_; ///< their keys
   std::set<topic_id> new_topics_;                  ///< created between the first catalog and then
   std::set<amqp::entity_id> bound_;
+  std::map<std::string, amqp::entity_id> saved_vhosts_;
   bool needs_later_version_ = false;
 };
 

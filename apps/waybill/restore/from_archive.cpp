@@ -164,6 +164,9 @@ definitions catalog_for(context& c, base_reader& base, const restore_options& op
   for (const auto& each : dated.doubts)
     c.err.note(each);
   auto found = definitions::parse(dated.records);
+  for (const auto id : dated.returned)
+    if (options.topics.empty() && found.topics.contains(id) && base.index().topics.contains(id))
+      topics.insert(id);
   std::erase_if(found.topics,
                 [&topics](const auto& each) { return topics.erase(each.first) == 0; });
   const auto take_missing = [&](definitions from) {
