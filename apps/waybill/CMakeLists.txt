@@ -49,7 +49,7 @@ add_library(waybill_commands STATIC
   publish/preparing.cpp publish/publish_options.cpp
   restore/commands.cpp restore/definitions.cpp restore/catalog_as_of.cpp restore/from_archive.cpp restore/from_cluster.cpp
   restore/refetch.cpp restore/report.cpp restore/source_changes.cpp restore/standby.cpp
-  restore/read_ahead.cpp restore/standby_source.cpp restore/target.cpp
+  restore/read_ahead.cpp restore/standby_source.cpp restore/target.cpp restore/topics_as_of.cpp
   tables/database_arguments.cpp tables/inbox_commands.cpp tables/outbox_commands.cpp tables/outbox_sender.cpp
   tables/parts.cpp tables/relay_command.cpp
   topic/topic.cpp topic/topic_purge.cpp

@@ -202,37 +202,54 @@ def until_has_a_queue_that_no_backup_saw_outside_the_trash(binaries: pathlib.Pat
                 must("with their messages", cli.call("consume", topic, "--group", "queue", "--max", "1") == "confirmed\n")
 
 
-def until_has_a_queue_that_had_left_the_trash(binaries: pathlib.Path, work: pathlib.Path) -> None:
-    def delete(name: str) -> None:
-        cli.call("amqp", "delete", "queue", name, "--yes")
+def until_has_the_queue_that_had_the_name(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    """Each history is that of one name. Steps: x and y declare a bound queue with that message, X and Y restore it from the
+    trash, d deletes, and s shortens the retention. The parts end at a backup, the restored time, and another backup."""
+    histories = {"changed": ("xd", "X", "s"), "deleted-again": ("xd", "X", "d"), "restored-later": ("xd", "", "X"),
+                 "undone": ("", "x", "dX"), "undone-before": ("x", "dX", "s"), "outlived": ("x", "dydX", ""),
+                 "back": ("xdy", "dX", ""), "rivaled": ("xd", "y", "dX"), "a-rival": ("", "xdy", "dX"),
+                 "z-rival": ("", "xdy", "dX"), "swapped": ("xdydX", "", "dY")}
+    wanted = {name: "y" if "rival" in name else "x" for name in histories}
+    ids: dict[tuple[str, str], str] = {}
 
-    names = ["changed", "deleted-again", "rivaled"]
+    def play(part: int) -> None:
+        for name, step in ((name, step) for name, parts in histories.items() for step in parts[part]):
+            if step in "xy":
+                cli.call("amqp", "declare", "queue", name)
+                cli.call("amqp", "bind", "amq.direct", name, "--routing-key", step)
+                cli.call("topic", "set", name, "--keep", "2h")
+                cli.call("publish", name, lines=[step])
+                ids[name, step] = cli.objects("topic", "describe", name)[0]["id_text"]
+            elif step in "XY":
+                cli.call("trash", "restore", name, "--item", f"topic-{ids[name, step.lower()]}")
+            elif step == "d":
+                cli.call("amqp", "delete", "queue", name, "--yes")
+            else:
+                cli.call("topic", "set", name, "--keep", "1h")
+
     with running(binaries, work / "data") as cli:
-        cli.call("topic", "create", "other")
-        for name in names:
-            cli.call("amqp", "declare", "queue", name)
-            cli.call("publish", name, lines=["first"])
-            delete(name)
+        play(0)
         cli.call("backup", "run", work / "archive")
-        [rivaled] = cli.objects("trash", "list", "rivaled")
-        for name in "changed", "deleted-again":
-            cli.call("trash", "restore", name)
-        cli.call("amqp", "declare", "queue", "rivaled")
-        cli.call("publish", "rivaled", lines=["of the rival"])
+        play(1)
         then = a_time_between_commands()
-        cli.call("topic", "set", "changed", "--keep", "1h")
-        delete("deleted-again")
-        delete("rivaled")
-        cli.call("trash", "restore", "rivaled", "--item", rivaled["item"])
+        play(2)
         cli.call("backup", "run", work / "archive")
         status, said = cli.try_call("restore", work / "archive", "--into", work / "restored", "--until", then)
-        must("it names the doubts", status == 0 and said.count("left the trash") == len(names), said)
+        must("it names the doubts", status == 0 and "Topic restored-later may have been deleted" in said
+             and "Topic rivaled may have been deleted at that time. Another" in said and "Topic back" not in said, said)
+        cli.call("restore", work / "archive", "--into", work / "one", "--until", then, "--topic", "back")
     with running(binaries, work / "restored") as cli:
-        queues = sorted(each["name"] for each in cli.objects("amqp", "queues"))
-        must("the queues of that time are there", queues == names, queues)
-        bodies = [cli.call("consume", name, "--group", "queue", "--max", "1").strip() for name in names]
-        must("with their messages", bodies == ["first", "first", "of the rival"], bodies)
-        must("the other one is in the trash", [each["item"] for each in cli.objects("trash", "list")] == [rivaled["item"]])
+        bindings = {each["destination"]: each["routing_key"] for each in cli.objects("amqp", "bindings")}
+        must("the queues of that time are bound", bindings == wanted, bindings)
+        kept = {each["topic"]: each["retention"]["keep_ms"] for each in cli.objects("topic", "list")}
+        must("with their retention", kept == dict.fromkeys(wanted, 7_200_000), kept)
+        bodies = {name: cli.call("consume", name, "--group", "queue", "--max", "1").strip() for name in wanted}
+        must("and their messages", bodies == wanted, bodies)
+        trash = {each["item"] for each in cli.objects("trash", "list")}
+        must("the others are in the trash",
+             trash == {f"topic-{number}" for (name, body), number in ids.items() if body != wanted[name]}, trash)
+    with running(binaries, work / "one") as cli:
+        must("--topic takes the same one", cli.call("consume", "back", "--group", "queue", "--max", "1") == "x\n")
 
 
 def the_pause_after_a_restore_outlives_a_restart(binaries: pathlib.Path, work: pathlib.Path) -> None:
@@ -258,7 +275,7 @@ def main() -> None:
     binaries = parse_bin(__doc__)
     for scene in (a_missing_topic_is_not_a_deleted_one, damage_starts_a_new_base, a_damaged_base_outlives_an_empty_cluster,
                   a_bucket_expires_only_its_oldest_base, until_has_the_settings_of_that_time,
-                  until_has_a_queue_that_no_backup_saw_outside_the_trash, until_has_a_queue_that_had_left_the_trash,
+                  until_has_a_queue_that_no_backup_saw_outside_the_trash, until_has_the_queue_that_had_the_name,
                   the_pause_after_a_restore_outlives_a_restart):
         with tempfile.TemporaryDirectory(prefix="waybill-archive-") as folder:
             scene(binaries, pathlib.Path(folder))

@@ -2,10 +2,10 @@
 #include "apps/waybill/restore/catalog_as_of.hpp"
 
 #include "actors/access/user_records.hpp"
-#include "actors/coordination/known_topics.hpp"
 #include "actors/metadata/rows.hpp"
 #include "actors/rules/amqp/saved_queue.hpp"
 #include "actors/rules/kafka/group_state.hpp"
+#include "apps/waybill/restore/topics_as_of.hpp"
 #include "net/admin/text.hpp"
 
 #include <algorithm>
@@ -32,6 +32,14 @@ std::optional<amqp::policy_record> policy_in(const std::string& text) {
   return policy ? std::optional{*policy} : std::nullopt;
 }
 
+std::optional<amqp::queue_record> queue_in(const catalog_records& records, const std::string& key) {
+  const auto found = key.starts_with(amqp::record_prefix) ? records.find(key) : records.end();
+  const auto record =
+      found == records.end() ? amqp::any_record{} : amqp::parse_record(found->second);
+  const auto* const queue = std::get_if<amqp::queue_record>(&record);
+  return queue ? std::optional{*queue} : std::nullopt;
+}
+
 bool has_same_effect(const amqp::policy_record& a, const amqp::policy_record& b) {
   return std::tie(a.pattern, a.target, a.priority, a.definition) ==
          std::tie(b.pattern, b.target, b.priority, b.definition);
@@ -46,36 +54,23 @@ std::optional<user> user_in(const std::string& key, const std::string& text) {
   return found ? std::optional{*found} : std::nullopt;
 }
 
-std::optional<known_topic> topic_in(const std::string& key, const std::string& text) {
-  const auto record = key.starts_with(topic_prefix) ? parse_topic_record(text) : failure{};
-  if (!record || record->deleted)
-    return std::nullopt;
-  return known_topic{record->deletion ? record->deletion->name : key.substr(topic_prefix.size()),
-                     *record};
-}
-
 class catalog_dating {
 public:
   catalog_dating(wall_time until, catalog_records before, const catalog_records& after)
-      : until_{static_cast<std::uint64_t>(until.time_since_epoch().count())}, after_{after},
-        found_{std::move(before)} {
-    for (const auto& [key, text] : found_.records)
-      if (const auto record = key.starts_with(topic_prefix) ? parse_topic_record(text) : failure{})
-        earlier_topics_[record->id] = key;
-  }
+      : until_{until}, after_{after}, found_{std::move(before)}, topics_{date_topics(until, found_,
+                                                                                     after)} {}
 
   dated_catalog run() && {
-    for_each_change(topic_prefix, &catalog_dating::take_out_of_trash);
-    for_each_change(topic_prefix, &catalog_dating::take_topic);
+    take_moved_queues();
     for_each_change(security_prefix, &catalog_dating::take_user);
     for_each_change(kafka::group_prefix, &catalog_dating::take_group);
     for_each_change(amqp::record_prefix, &catalog_dating::take_binding);
     remove_uncertain_policies();
     for_each_change(amqp::record_prefix, &catalog_dating::take_definition);
-    for (const auto& [name, id] : saved_vhosts_)
+    for (const auto& [name, id] : vhosts_)
       found_.records.emplace(amqp::vhost_key(name), to_text(amqp::vhost_record{name, id}));
     if (const auto version = after_.find(std::string{version_key});
-        needs_later_version_ && version != after_.end())
+        topics_.needs_later_version && version != after_.end())
       found_.records[version->first] = version->second;
     return std::move(found_);
   }
@@ -83,13 +78,7 @@ public:
 private:
   using text = const std::string&;
 
-  [[nodiscard]] bool is_due(std::uint64_t revision) const {
-    return revision != 0 && revision <= until_;
-  }
-
-  [[nodiscard]] bool is_created(const topic_record& topic) const {
-    return static_cast<std::uint64_t>(topic.created.time_since_epoch().count()) <= until_;
-  }
+  [[nodiscard]] bool is_due(std::uint64_t revision) const { return is_due_by(until_, revision); }
 
   void for_each_change(std::string_view prefix, void (catalog_dating::*take)(text, text)) {
     for (const auto& [key, value] : after_)
@@ -98,91 +87,41 @@ private:
         (this->*take)(key, value);
   }
 
-  /// Whether another topic may have had its name at that time.
-  [[nodiscard]] bool has_rival(const known_topic& topic) const {
-    std::map<topic_id, topic_record> others; // the later record of each
-    for (const auto* const records : {&found_.records, &after_})
-      for (const auto& [key, value] : *records)
-        if (const auto other = topic_in(key, value); other && other->name == topic.name)
-          others[other->record.id] = other->record;
-    others.erase(topic.record.id);
-    return std::ranges::any_of(others, [this](const auto& each) {
-      return is_created(each.second) && !(each.second.deletion && is_due(each.second.revision));
-    });
+  /// The later catalog has such a queue, or else its trash has.
+  void take_moved_queues() {
+    for (const auto& [key, value] : after_)
+      if (const auto queue = queue_in(after_, key); queue && is_moved(*queue))
+        take_queue(*queue);
+    for (const auto& [id, topic] : topics_.moved) {
+      const auto& deletion = topic.record.deletion;
+      const auto saved = amqp::parse_saved(deletion ? deletion->definitions : std::string{});
+      if (saved.queue && is_moved(*saved.queue) && take_queue(*saved.queue))
+        for (const auto& each : saved.bindings)
+          take_binding(amqp::sharded_key_of(each), to_text(each));
+    }
   }
 
-  /// Nothing says when a topic has left the trash, so it counts as new since the earlier catalog.
-  void take_out_of_trash(text key, text value) {
-    const auto later = topic_in(key, value);
-    const auto had = later ? earlier_topics_.find(later->record.id) : earlier_topics_.end();
-    if (had == earlier_topics_.end())
-      return;
-    const auto earlier = topic_in(had->second, found_.records[had->second]);
-    if (!earlier || !earlier->record.deletion || earlier->record.renames >= later->record.renames)
-      return;
-    const bool is_certain = is_due(later->record.revision);
-    const bool stays = !is_certain && has_rival(*later);
-    if (!is_certain)
-      found_.doubts.push_back("Topic " + admin::printable(later->name, 128) +
-                              " left the trash around that time. " +
-                              (stays ? "It is in the restored trash, since another had its name."
-                                     : "It is restored: delete it if you do not need it."));
-    if (stays)
-      return;
-    found_.records.erase(had->second);
-    earlier_topics_.erase(had);
-    found_.returned.insert(later->record.id);
+  [[nodiscard]] bool is_moved(const amqp::queue_record& queue) const {
+    const auto found = topics_.moved.find(queue.topic_number);
+    return found != topics_.moved.end() && found->second.name == queue.topic;
   }
 
-  void take_topic(text key, text value) {
-    const auto later = parse_topic_record(value);
-    if (!later || later->deleted || !is_created(*later))
-      return;
-    const auto had = earlier_topics_.find(later->id);
-    const bool is_new = had == earlier_topics_.end();
-    if (is_new)
-      new_topics_.insert(later->id);
-    needs_later_version_ = needs_later_version_ || is_new || is_due(later->revision);
-    if (is_due(later->revision))
-      return void(found_.records[key] = value);
-    // What was moved to the trash later gets its name back.
-    const auto name = later->deletion ? later->deletion->name : key.substr(topic_prefix.size());
-    if (is_new && later->deletion)
-      take_saved_queue(amqp::parse_saved(later->deletion->definitions));
-    const auto own_key = is_new ? topic_key(name) : had->second;
-    const auto earlier = is_new ? failure{} : parse_topic_record(found_.records[own_key]);
-    if (!is_new && (!earlier || earlier->id != later->id)) // a later topic has its name by then
-      return;
-    if (earlier && later->revision != 0 && metadata::previous_revision(value) == earlier->revision)
-      return; // it has changed once, and only afterwards
-    auto record = earlier ? *earlier : *later;
-    const auto assumed = record.retention;
-    record.retention = metadata::deleting_least(record.retention, later->retention);
-    if (later->revision != 0)
-      record.retention = metadata::deleting_least(record.retention, {.trash = assumed.trash});
-    if (record.retention != assumed || record.retention != later->retention)
-      found_.doubts.push_back("The retention of topic " + admin::printable(name, 128) +
-                              " was changed around that time. It has the settings that delete "
-                              "least: check them with `waybill topic describe`.");
-    found_.records[own_key] = to_text(record);
-  }
-
-  /// Of a queue that neither catalog has. Its virtual host may have been deleted with it.
-  void take_saved_queue(const amqp::saved_queue& saved) {
-    if (!saved.queue)
-      return;
-    take_queue(*saved.queue);
-    if (const auto& vhost = saved.queue->vhost; vhost != amqp::default_vhost)
-      saved_vhosts_[vhost] = amqp::entity_id{saved.queue->id.value ^ 1U}; // any unused id will do
-    for (const auto& each : saved.bindings)
-      take_binding(amqp::sharded_key_of(each), to_text(each));
-  }
-
-  /// A queue whose deletion began only afterwards.
-  void take_queue(amqp::queue_record queue) {
+  /// A queue gets a new id, and new bindings, when it leaves the trash.
+  /// @returns false if the earlier catalog's record still held at that time
+  bool take_queue(amqp::queue_record queue) {
+    const auto key = amqp::queue_key(queue.vhost, queue.name);
+    const auto had = queue_in(found_.records, key);
+    if (had && had->topic_number == queue.topic_number && queue.restored > until_)
+      return false;
+    if (queue.restored > until_)
+      rebound_.insert(queue.id);
+    if (queue.vhost != amqp::default_vhost) // it may have been deleted; any unused id will do
+      vhosts_[queue.vhost] = amqp::entity_id{queue.id.value ^ 1U};
     queue.stage = amqp::queue_stage::ready;
     queue.is_abandoned = false;
-    found_.records[amqp::queue_key(queue.vhost, queue.name)] = to_text(queue);
+    if (!had || had->id != queue.id)
+      found_.records[key] = to_text(queue);
+    return true;
   }
 
   /// A user's logins count from its creation on, or from later.
@@ -224,7 +163,7 @@ private:
   /// Its positions are in the logs, so a group that came later is empty, and expires.
   void take_group(text key, text value) {
     const auto group = kafka::decode_group(value);
-    if (group && (found_.records.contains(key) || !new_topics_.empty()))
+    if (group && (found_.records.contains(key) || !topics_.moved.empty()))
       found_.records[key] = value;
   }
 
@@ -232,8 +171,11 @@ private:
     constexpr int noise_bits = 20; // of a binding's id, after its time
     const auto record = amqp::parse_record(value);
     const auto* const binding = std::get_if<amqp::binding_record>(&record);
-    if (!binding || std::max(binding->id.value >> noise_bits,
-                             metadata::facts_of(key, value).rank.revision) > until_)
+    if (!binding)
+      return;
+    const auto made =
+        std::max(binding->id.value >> noise_bits, metadata::facts_of(key, value).rank.revision);
+    if (made != 0 && !is_due(made) && !rebound_.contains(binding->destination))
       return;
     found_.records[key] = value;
     bound_.insert({binding->source, binding->destination});
@@ -260,12 +202,10 @@ private:
     const auto revision = metadata::facts_of(key, value).rank.revision;
     const auto* const queue = std::get_if<amqp::queue_record>(&record);
     const auto* const policy = std::get_if<amqp::policy_record>(&record);
-    if (std::holds_alternative<amqp::binding_record>(record))
+    if (std::holds_alternative<amqp::binding_record>(record) ||
+        (queue && topics_.displaced.contains(queue->topic_number)))
       return;
-    const bool is_new_queue = queue && new_topics_.contains(queue->topic_number);
-    if (is_new_queue && !is_due(revision) && queue->stage == amqp::queue_stage::deleting)
-      take_queue(*queue);
-    else if (is_due(revision) || is_new_queue)
+    if (is_due(revision))
       found_.records[key] = value;
     else if (policy && revision == 0 && can_discard(*policy))
       leave_out(*policy);
@@ -282,14 +222,13 @@ private:
       found_.doubts.push_back(std::move(sentence));
   }
 
-  const std::uint64_t until_;
+  const wall_time until_;
   const catalog_records& after_;
   dated_catalog found_;
-  std::map<topic_id, std::string> earlier_topics_; ///< their keys
-  std::set<topic_id> new_topics_;                  ///< created between the first catalog and then
+  const topic_changes topics_;
   std::set<amqp::entity_id> bound_;
-  std::map<std::string, amqp::entity_id> saved_vhosts_;
-  bool needs_later_version_ = false;
+  std::set<amqp::entity_id> rebound_; ///< queues whose bindings are older than their records say
+  std::map<std::string, amqp::entity_id> vhosts_; ///< of the moved queues
 };
 
 } // namespace

@@ -6,7 +6,6 @@
 #include "actors/rules/backup/catalog.hpp"
 #include "storage/model/types.hpp"
 
-#include <set>
 #include <vector>
 
 namespace waybill::cli::restoring {
@@ -14,7 +13,6 @@ namespace waybill::cli::restoring {
 struct dated_catalog {
   catalog_records records;
   std::vector<std::string> doubts{}; ///< a sentence for each setting that may differ from then
-  std::set<topic_id> returned{};     ///< from the trash, which the backup may not have noticed
 };
 
 /// @param before the last catalog that was read by then; may be empty

@@ -96,13 +96,26 @@ std::map<std::string, topic_id> topics_at(const base_index& index, std::optional
   return found;
 }
 
-/// A deleted topic is restored only by name.
-std::set<topic_id> chosen_topics(const base_index& index, const restore_options& options) {
-  const auto present = topics_at(index, options.until);
+/// A deleted topic is restored only by name. With `--until` the catalog decides, because the index
+/// has only a topic's last name, and does not notice every return from the trash.
+std::set<topic_id> chosen_topics(const base_index& index, const definitions& catalog,
+                                 const restore_options& options) {
+  auto present = topics_at(index, options.until);
+  std::set<topic_id> in_use;
+  for (const auto& [id, topic] : catalog.topics)
+    if (options.until && index.topics.contains(id) &&
+        (topic.record.renames > 0 || !is_deleted_at(index.topics.at(id), options.until)))
+      in_use.insert(id);
+  std::erase_if(present, [&in_use](const auto& each) { return in_use.contains(each.second); });
+  for (const auto id : in_use)
+    present[catalog.topics.at(id).name] = id;
+  const auto is_deleted = [&](topic_id id) {
+    return (options.until && catalog.trash.contains(id)) ||
+           (!in_use.contains(id) && is_deleted_at(index.topics.at(id), options.until));
+  };
   std::set<topic_id> chosen;
   for (const auto& [name, id] : present)
-    if (options.topics.empty() ? !is_deleted_at(index.topics.at(id), options.until)
-                               : contains(options.topics, name))
+    if (options.topics.empty() ? !is_deleted(id) : contains(options.topics, name))
       chosen.insert(id);
   for (const auto& name : options.topics)
     if (!present.contains(name))
@@ -111,7 +124,7 @@ std::set<topic_id> chosen_topics(const base_index& index, const restore_options&
                          name + "\"" +
                          (options.until ? " as of " + told_time(*options.until) : "") +
                          ". If it was deleted before then, name the folder of an older base.");
-  if (chosen.empty() && options.until)
+  if (chosen.empty() && catalog.trash.empty() && options.until)
     refuse_restore(ec::not_found, "The archive has no topic as of " + told_time(*options.until) +
                                       "; its base begins at " + told_time(index.started) + ".");
   return chosen;
@@ -149,7 +162,6 @@ dated_catalog records_as_of(base_reader& base, std::size_t at, const restore_opt
 /// catalog, with its queue and bindings.
 definitions catalog_for(context& c, base_reader& base, const restore_options& options) {
   const auto until = options.until;
-  auto topics = chosen_topics(base.index(), options);
   const auto& all = base.index().catalogs;
   if (all.empty())
     refuse_restore(ec::not_found,
@@ -161,12 +173,10 @@ definitions catalog_for(context& c, base_reader& base, const restore_options& op
     return definitions::parse(value_of(base.read_catalog(all[which])));
   };
   const auto dated = records_as_of(base, at, options);
+  auto found = definitions::parse(dated.records);
+  auto topics = chosen_topics(base.index(), found, options);
   for (const auto& each : dated.doubts)
     c.err.note(each);
-  auto found = definitions::parse(dated.records);
-  for (const auto id : dated.returned)
-    if (options.topics.empty() && found.topics.contains(id) && base.index().topics.contains(id))
-      topics.insert(id);
   std::erase_if(found.topics,
                 [&topics](const auto& each) { return topics.erase(each.first) == 0; });
   const auto take_missing = [&](definitions from) {

@@ -1,0 +1,162 @@
+// Dates each topic by itself, and then gives each name to one of them.
+#include "apps/waybill/restore/topics_as_of.hpp"
+
+#include "actors/metadata/rows.hpp"
+#include "net/admin/text.hpp"
+#include "storage/model/trash.hpp"
+
+namespace waybill::cli::restoring {
+
+namespace {
+
+/// The evidence that a topic had its name at that time; the weakest first. Nothing says when a
+/// topic has left the trash.
+enum class name_evidence : std::uint8_t { was_in_trash, had_it_before, was_created, certain };
+
+struct catalog_topic {
+  std::string name; ///< in the trash, the one that it had
+  topic_record record;
+  std::string text;
+  bool is_in_trash = false;
+  name_evidence evidence = name_evidence::certain;
+};
+
+using catalog_topics = std::map<topic_id, catalog_topic>;
+
+std::optional<catalog_topic> topic_in(const std::string& key, const std::string& text) {
+  const auto record = key.starts_with(topic_prefix) ? parse_topic_record(text) : failure{};
+  if (!record || record->deleted)
+    return std::nullopt;
+  const auto name = key.substr(topic_prefix.size());
+  const bool is_in_trash = record->deletion && is_trash_topic_name(name);
+  return catalog_topic{is_in_trash ? record->deletion->name : name, *record, text, is_in_trash};
+}
+
+/// In the middle of a rename a topic has two records.
+catalog_topics topics_in(const catalog_records& records) {
+  catalog_topics all;
+  for (const auto& [key, text] : records)
+    if (const auto topic = topic_in(key, text)) {
+      auto& known = all.try_emplace(topic->record.id, *topic).first->second;
+      if (known.record.renames < topic->record.renames)
+        known = *topic;
+    }
+  return all;
+}
+
+const catalog_topic* find_topic(const catalog_topics& among, topic_id id) {
+  const auto found = among.find(id);
+  return found == among.end() ? nullptr : &found->second;
+}
+
+name_evidence evidence_of(const catalog_topic* earlier, const catalog_topic& later) {
+  const auto renames = earlier ? earlier->record.renames : 0;
+  if (later.record.renames <= renames + (later.is_in_trash ? 1 : 0))
+    return name_evidence::certain;
+  if (!earlier)
+    return name_evidence::was_created;
+  return earlier->is_in_trash ? name_evidence::was_in_trash : name_evidence::had_it_before;
+}
+
+class topic_dating {
+public:
+  topic_dating(wall_time until, dated_catalog& found, const catalog_records& after)
+      : until_{until}, found_{found}, earlier_{topics_in(found.records)}, later_{topics_in(after)} {
+  }
+
+  topic_changes run() && {
+    auto dated = earlier_;
+    for (auto& [id, topic] : dated)
+      topic.evidence = name_evidence::had_it_before;
+    for (const auto& [id, later] : later_)
+      if (later.record.created <= until_)
+        dated[id] = date(find_topic(earlier_, id), later);
+    std::map<std::string, catalog_topic> holders;
+    for (const auto& [id, topic] : dated)
+      if (!topic.is_in_trash) {
+        auto& holder = holders.try_emplace(topic.name, topic).first->second;
+        if (std::tie(holder.evidence, holder.record.created) <
+            std::tie(topic.evidence, topic.record.created))
+          holder = topic;
+      }
+    std::erase_if(found_.records,
+                  [](const auto& each) { return topic_in(each.first, each.second).has_value(); });
+    for (const auto& [id, topic] : dated)
+      if (topic.is_in_trash)
+        found_.records[topic_key(trash_topic_name(id))] = topic.text;
+      else if (const auto& holder = holders.at(topic.name); holder.record.id == id)
+        put_in_use(topic);
+      else if (later_.contains(id) || holder.evidence != name_evidence::certain)
+        displace(topic);
+    return std::move(changes_);
+  }
+
+private:
+  catalog_topic date(const catalog_topic* earlier, const catalog_topic& later) {
+    if (earlier && earlier->text == later.text)
+      return later;
+    const bool is_due = is_due_by(until_, later.record.revision);
+    changes_.needs_later_version = changes_.needs_later_version || !earlier || is_due;
+    if (is_due)
+      return later;
+    if (earlier && earlier->is_in_trash && later.record.renames <= earlier->record.renames)
+      return *earlier;
+    if (earlier && later.record.revision != 0 &&
+        metadata::previous_revision(later.text) == earlier->record.revision)
+      return *earlier; // it has changed once, and only afterwards
+    const auto& name = earlier && !earlier->is_in_trash ? earlier->name : later.name;
+    auto record = earlier ? earlier->record : later.record;
+    record.deletion.reset();
+    const auto assumed = record.retention;
+    record.retention = metadata::deleting_least(record.retention, later.record.retention);
+    if (later.record.revision != 0)
+      record.retention = metadata::deleting_least(record.retention, {.trash = assumed.trash});
+    if (record.retention != assumed || record.retention != later.record.retention)
+      found_.doubts.push_back("The retention of topic " + admin::printable(name, 128) +
+                              " was changed around that time. It has the settings that delete "
+                              "least: check them with `waybill topic describe`.");
+    return {name, record, to_text(record), false, evidence_of(earlier, later)};
+  }
+
+  void put_in_use(const catalog_topic& topic) {
+    const auto id = topic.record.id;
+    found_.records[topic_key(topic.name)] = topic.text;
+    const auto* const earlier = find_topic(earlier_, id);
+    const auto* const later = find_topic(later_, id);
+    if (!later || (earlier && earlier->record.renames >= later->record.renames))
+      return;
+    changes_.moved[id] = {topic.name, later->record};
+    if (topic.evidence != name_evidence::certain)
+      doubt(topic, "It is restored: delete it if you do not need it.");
+  }
+
+  void displace(const catalog_topic& topic) {
+    auto record = topic.record;
+    record.deletion.emplace().at = until_;
+    for (const auto* const each : {find_topic(earlier_, record.id), find_topic(later_, record.id)})
+      if (each && each->is_in_trash)
+        record.deletion = each->record.deletion;
+    record.deletion->name = topic.name;
+    found_.records[topic_key(trash_topic_name(record.id))] = to_text(record);
+    changes_.displaced.insert(record.id);
+    doubt(topic, "Another topic has its name, so it is in the restored trash.");
+  }
+
+  void doubt(const catalog_topic& topic, const char* outcome) {
+    found_.doubts.push_back("Topic " + admin::printable(topic.name, 128) +
+                            " may have been deleted at that time. " + outcome);
+  }
+
+  const wall_time until_;
+  dated_catalog& found_;
+  const catalog_topics earlier_, later_;
+  topic_changes changes_;
+};
+
+} // namespace
+
+topic_changes date_topics(wall_time until, dated_catalog& found, const catalog_records& after) {
+  return topic_dating{until, found, after}.run();
+}
+
+} // namespace waybill::cli::restoring
