@@ -9,9 +9,6 @@ namespace waybill::amqp {
 
 namespace {
 
-/// The records of 1,000 deleted queues must fit a backup's catalog.
-constexpr std::size_t saved_bindings_bytes_max = 16u << 10;
-
 /// The queue comes back without its connection, and as if it had had no consumer yet. Under another
 /// name or without its owner, bindings would only fill it with messages that nobody expects there.
 void prepare_return(saved_queue& saved, const deleted_topic_request& request) {
@@ -53,11 +50,7 @@ void save_queue(const queue_record& queue, const std::vector<binding_record>& bi
                 topic_deletion& to) {
   to.queue = queue.name;
   to.vhost = queue.vhost;
-  std::string lines;
-  for (const auto& each : bindings)
-    if (lines.size() < saved_bindings_bytes_max)
-      lines += to_text(each) + "\n";
-  to.definitions = to_text(queue) + "\n" + lines;
+  to.definitions = saved_text(queue, bindings);
 }
 
 task<result<void>> queue_desk::check_free(std::string vhost, std::string name) {

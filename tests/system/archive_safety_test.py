@@ -208,7 +208,7 @@ def until_has_the_queue_that_had_the_name(binaries: pathlib.Path, work: pathlib.
     histories = {"changed": ("xd", "X", "s"), "deleted-again": ("xd", "X", "d"), "restored-later": ("xd", "", "X"),
                  "undone": ("", "x", "dX"), "undone-before": ("x", "dX", "s"), "outlived": ("x", "dydX", ""),
                  "back": ("xdy", "dX", ""), "rivaled": ("xd", "y", "dX"), "a-rival": ("", "xdy", "dX"),
-                 "z-rival": ("", "xdy", "dX"), "swapped": ("xdydX", "", "dY")}
+                 "z-rival": ("", "xdy", "dX"), "late-rival": ("x", "dy", "dX"), "swapped": ("xdydX", "", "dY")}
     wanted = {name: "y" if "rival" in name else "x" for name in histories}
     ids: dict[tuple[str, str], str] = {}
 
@@ -245,11 +245,35 @@ def until_has_the_queue_that_had_the_name(binaries: pathlib.Path, work: pathlib.
         must("with their retention", kept == dict.fromkeys(wanted, 7_200_000), kept)
         bodies = {name: cli.call("consume", name, "--group", "queue", "--max", "1").strip() for name in wanted}
         must("and their messages", bodies == wanted, bodies)
-        trash = {each["item"] for each in cli.objects("trash", "list")}
-        must("the others are in the trash",
+        trash = {each["item"] for each in cli.objects("trash", "list") if each["kind"] == "queue"}
+        must("the other queues are in the trash",
              trash == {f"topic-{number}" for (name, body), number in ids.items() if body != wanted[name]}, trash)
     with running(binaries, work / "one") as cli:
         must("--topic takes the same one", cli.call("consume", "back", "--group", "queue", "--max", "1") == "x\n")
+
+
+def until_has_renamed_topics_and_names_a_missing_queue(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    with running(binaries, work / "data") as cli:
+        fill(cli, "orders", "mails")
+        cli.call("topic", "create", "taken-over", "--partitions", "1")
+        cli.call("group", "set", "taken-over", "queue")
+        cli.call("backup", "run", work / "archive")
+        for name in "orders", "mails":
+            cli.call("topic", "delete", name, "--yes")
+            cli.call("trash", "restore", name, "--to", f"{name}-old")
+        fill(cli, "orders")
+        cli.call("amqp", "declare", "queue", "taken-over")
+        then = a_time_between_commands()
+        for name in "orders-old", "mails-old":
+            cli.call("topic", "set", name, "--keep", "1h")
+        cli.call("amqp", "policy", "set", "later", "^taken-over$", '{"max-length": 5}', "--yes")
+        cli.call("backup", "run", work / "archive")
+        status, said = cli.try_call("restore", work / "archive", "--into", work / "restored", "--until", then)
+        must("it names the queue", status == 0 and "took over its topic" in said, said)
+        cli.call("restore", work / "archive", "--into", work / "one", "--until", then, "--topic", "mails-old")
+    with running(binaries, work / "restored") as cli:
+        held = {each["topic"]: each["held_messages"] for each in cli.objects("topic", "list")}
+        must("both topics are in use", held.get("orders") == held.get("orders-old") == 2_000, held)
 
 
 def the_pause_after_a_restore_outlives_a_restart(binaries: pathlib.Path, work: pathlib.Path) -> None:
@@ -276,7 +300,7 @@ def main() -> None:
     for scene in (a_missing_topic_is_not_a_deleted_one, damage_starts_a_new_base, a_damaged_base_outlives_an_empty_cluster,
                   a_bucket_expires_only_its_oldest_base, until_has_the_settings_of_that_time,
                   until_has_a_queue_that_no_backup_saw_outside_the_trash, until_has_the_queue_that_had_the_name,
-                  the_pause_after_a_restore_outlives_a_restart):
+                  until_has_renamed_topics_and_names_a_missing_queue, the_pause_after_a_restore_outlives_a_restart):
         with tempfile.TemporaryDirectory(prefix="waybill-archive-") as folder:
             scene(binaries, pathlib.Path(folder))
         say(scene.__name__.replace("_", " "))

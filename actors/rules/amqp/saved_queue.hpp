@@ -12,6 +12,17 @@ struct saved_queue {
   std::vector<binding_record> bindings;
 };
 
+[[nodiscard]] inline std::string saved_text(const queue_record& queue,
+                                            const std::vector<binding_record>& bindings) {
+  // The records of 1,000 deleted queues must fit a backup's catalog.
+  constexpr std::size_t bindings_bytes_max = 16U << 10U;
+  std::string lines;
+  for (const auto& each : bindings)
+    if (lines.size() < bindings_bytes_max)
+      lines += to_text(each) + "\n";
+  return to_text(queue) + "\n" + lines;
+}
+
 [[nodiscard]] inline saved_queue parse_saved(const std::string& definitions) {
   saved_queue found;
   std::istringstream lines{definitions};

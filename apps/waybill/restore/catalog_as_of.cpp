@@ -111,14 +111,15 @@ private:
   bool take_queue(amqp::queue_record queue) {
     const auto key = amqp::queue_key(queue.vhost, queue.name);
     const auto had = queue_in(found_.records, key);
-    if (had && had->topic_number == queue.topic_number && queue.restored > until_)
+    if (had && had->topic_number == queue.topic_number && had->id != queue.id &&
+        (queue.restored > until_ || queue.restored == wall_time{}))
       return false;
     if (queue.restored > until_)
       rebound_.insert(queue.id);
     if (queue.vhost != amqp::default_vhost) // it may have been deleted; any unused id will do
       vhosts_[queue.vhost] = amqp::entity_id{queue.id.value ^ 1U};
     queue.stage = amqp::queue_stage::ready;
-    queue.is_abandoned = false;
+    queue.was_consumed = queue.is_abandoned = false;
     if (!had || had->id != queue.id)
       found_.records[key] = to_text(queue);
     return true;
@@ -163,7 +164,7 @@ private:
   /// Its positions are in the logs, so a group that came later is empty, and expires.
   void take_group(text key, text value) {
     const auto group = kafka::decode_group(value);
-    if (group && (found_.records.contains(key) || !topics_.moved.empty()))
+    if (group && (found_.records.contains(key) || topics_.has_new_topics))
       found_.records[key] = value;
   }
 
@@ -209,9 +210,20 @@ private:
       found_.records[key] = value;
     else if (policy && revision == 0 && can_discard(*policy))
       leave_out(*policy);
+    else if (queue && !found_.records.contains(key) && has_topic(*queue))
+      found_.doubts.push_back("The " + amqp::named(*queue) +
+                              " took over its topic around that time. Only the topic is restored: "
+                              "declare the queue and its bindings if you need them.");
     else if (!queue && (revision == 0 || bound_.contains(amqp::identity_of(record)) ||
                         std::holds_alternative<amqp::vhost_record>(record)))
       found_.records.emplace(key, value);
+  }
+
+  [[nodiscard]] bool has_topic(const amqp::queue_record& queue) const {
+    const auto found = found_.records.find(topic_key(queue.topic));
+    const auto record =
+        found == found_.records.end() ? failure{} : parse_topic_record(found->second);
+    return record && record->id == queue.topic_number;
   }
 
   void leave_out(const amqp::policy_record& policy) {

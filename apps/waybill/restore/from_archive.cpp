@@ -101,12 +101,18 @@ std::map<std::string, topic_id> topics_at(const base_index& index, std::optional
 std::set<topic_id> chosen_topics(const base_index& index, const definitions& catalog,
                                  const restore_options& options) {
   auto present = topics_at(index, options.until);
+  const auto is_outdated = [&](topic_id id, const known_topic& topic) {
+    const auto named = present.find(topic.name);
+    const bool has_successor = named != present.end() && !catalog.topics.contains(named->second) &&
+                               !catalog.trash.contains(named->second) &&
+                               index.topics.at(named->second).created > topic.record.created;
+    return topic.record.renames == 0 &&
+           (has_successor || is_deleted_at(index.topics.at(id), options.until));
+  };
   std::set<topic_id> in_use;
   for (const auto& [id, topic] : catalog.topics)
-    if (options.until && index.topics.contains(id) &&
-        (topic.record.renames > 0 || !is_deleted_at(index.topics.at(id), options.until)))
+    if (options.until && index.topics.contains(id) && !is_outdated(id, topic))
       in_use.insert(id);
-  std::erase_if(present, [&in_use](const auto& each) { return in_use.contains(each.second); });
   for (const auto id : in_use)
     present[catalog.topics.at(id).name] = id;
   const auto is_deleted = [&](topic_id id) {
@@ -149,11 +155,21 @@ catalog_records latest_catalog(const base_reader& restored, const restore_option
 dated_catalog records_as_of(base_reader& base, std::size_t at, const restore_options& options) {
   const auto& all = base.index().catalogs;
   const auto read = [&](std::size_t which) { return value_of(base.read_catalog(all[which])); };
+  // The backup may have read the catalog of a coordinator that had just lost its records.
+  const auto next_whole = [&] {
+    for (auto later = at + 1; later < all.size(); ++later) {
+      auto records = read(later);
+      const auto parsed = definitions::parse(records);
+      if (!parsed.is_recovering && !(parsed.topics.empty() && parsed.trash.empty()))
+        return records;
+    }
+    return read(at + 1);
+  };
   dated_catalog found{read(at)};
   if (options.until && all[at].time > *options.until)
     found = catalog_as_of(*options.until, {}, found.records);
   else if (options.until && at + 1 < all.size())
-    found = catalog_as_of(*options.until, std::move(found.records), read(at + 1));
+    found = catalog_as_of(*options.until, std::move(found.records), next_whole());
   remove_revoked_tokens(found.records, latest_catalog(base, options));
   return found;
 }

@@ -2,6 +2,7 @@
 #include "apps/waybill/restore/topics_as_of.hpp"
 
 #include "actors/metadata/rows.hpp"
+#include "actors/rules/amqp/saved_queue.hpp"
 #include "net/admin/text.hpp"
 #include "storage/model/trash.hpp"
 
@@ -58,11 +59,32 @@ name_evidence evidence_of(const catalog_topic* earlier, const catalog_topic& lat
   return earlier->is_in_trash ? name_evidence::was_in_trash : name_evidence::had_it_before;
 }
 
+/// What the trash would keep of the topic's queue, if it has one.
+void save_queue_of(topic_id id, const catalog_records& records, topic_deletion& to) {
+  amqp::saved_queue saved;
+  for (const auto& [key, text] : records) {
+    const auto record =
+        key.starts_with(amqp::record_prefix) ? amqp::parse_record(text) : amqp::any_record{};
+    const auto* const queue = std::get_if<amqp::queue_record>(&record);
+    if (queue && queue->topic_number == id)
+      saved.queue = *queue;
+    else if (const auto* const binding = std::get_if<amqp::binding_record>(&record))
+      saved.bindings.push_back(*binding);
+  }
+  if (!saved.queue)
+    return;
+  std::erase_if(saved.bindings,
+                [id = saved.queue->id](const auto& each) { return each.destination != id; });
+  to.queue = saved.queue->name;
+  to.vhost = saved.queue->vhost;
+  to.definitions = amqp::saved_text(*saved.queue, saved.bindings);
+}
+
 class topic_dating {
 public:
   topic_dating(wall_time until, dated_catalog& found, const catalog_records& after)
-      : until_{until}, found_{found}, earlier_{topics_in(found.records)}, later_{topics_in(after)} {
-  }
+      : until_{until}, found_{found}, after_{after}, earlier_{topics_in(found.records)},
+        later_{topics_in(after)} {}
 
   topic_changes run() && {
     auto dated = earlier_;
@@ -79,6 +101,10 @@ public:
             std::tie(topic.evidence, topic.record.created))
           holder = topic;
       }
+    for (auto& [id, topic] : dated) // it may have left the trash under another name
+      if (!topic.is_in_trash && holders.at(topic.name).record.id != id && later_.contains(id) &&
+          holders.try_emplace(later_.at(id).name, topic).second)
+        topic.name = later_.at(id).name;
     std::erase_if(found_.records,
                   [](const auto& each) { return topic_in(each.first, each.second).has_value(); });
     for (const auto& [id, topic] : dated)
@@ -97,6 +123,7 @@ private:
       return later;
     const bool is_due = is_due_by(until_, later.record.revision);
     changes_.needs_later_version = changes_.needs_later_version || !earlier || is_due;
+    changes_.has_new_topics = changes_.has_new_topics || !earlier;
     if (is_due)
       return later;
     if (earlier && earlier->is_in_trash && later.record.renames <= earlier->record.renames)
@@ -133,13 +160,15 @@ private:
   void displace(const catalog_topic& topic) {
     auto record = topic.record;
     record.deletion.emplace().at = until_;
+    save_queue_of(record.id, after_, *record.deletion);
+    save_queue_of(record.id, found_.records, *record.deletion);
     for (const auto* const each : {find_topic(earlier_, record.id), find_topic(later_, record.id)})
       if (each && each->is_in_trash)
         record.deletion = each->record.deletion;
-    record.deletion->name = topic.name;
+    record.deletion->name = later_.contains(record.id) ? later_.at(record.id).name : topic.name;
     found_.records[topic_key(trash_topic_name(record.id))] = to_text(record);
     changes_.displaced.insert(record.id);
-    doubt(topic, "Another topic has its name, so it is in the restored trash.");
+    doubt(topic, "Another topic has its name, so it counts as being in the trash.");
   }
 
   void doubt(const catalog_topic& topic, const char* outcome) {
@@ -149,6 +178,7 @@ private:
 
   const wall_time until_;
   dated_catalog& found_;
+  const catalog_records& after_;
   const catalog_topics earlier_, later_;
   topic_changes changes_;
 };

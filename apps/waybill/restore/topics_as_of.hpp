@@ -14,6 +14,7 @@ struct topic_changes {
   /// of that time, and its later record.
   std::map<topic_id, known_topic> moved;
   std::set<topic_id> displaced; ///< put in the trash, because another topic has their name
+  bool has_new_topics = false;
   bool needs_later_version = false;
 };
 
