@@ -23,10 +23,23 @@ def fill(waybill: CommandLine, replicas: int) -> int:
     return int(waybill.objects("topic", "describe", TOPICS[0])[0]["id"])
 
 
+def checkpoint_key(topic: int) -> bytes:
+    return b"k" + struct.pack(">QI", topic, 0)
+
+
+def stops_with_a_checkpoint(cluster: Cluster, topic: int) -> bool:
+    """A follower learns of a commit a moment after the producer, and has no checkpoint before that."""
+    cluster.start("1")
+    cluster.await_in_sync()
+    cluster.stop("1")
+    with contextlib.closing(plyvel.DB(str(cluster.data("1") / "state"), compression=None)) as state:
+        return bool(state.get(checkpoint_key(topic)))
+
+
 def flip_a_bit(directory: Path, topic: int) -> None:
     """Of the checkpoint of partition 0. A second call repairs it."""
     with contextlib.closing(plyvel.DB(str(directory / "state"), compression=None)) as state:
-        key = b"k" + struct.pack(">QI", topic, 0)
+        key = checkpoint_key(topic)
         value = state.get(key)
         must("the replica has a checkpoint", value)
         state.put(key, value[:-1] + bytes([value[-1] ^ 1]), sync=True)
@@ -52,8 +65,7 @@ def a_single_node_serves_its_other_partitions(cluster: Cluster) -> None:
 
 def a_cluster_replaces_the_replica(cluster: Cluster) -> None:
     topic = fill(cluster, 3)
-    cluster.await_in_sync()
-    cluster.stop("1")
+    until("the replica has a checkpoint", lambda: stops_with_a_checkpoint(cluster, topic))
     flip_a_bit(cluster.data("1"), topic)
     cluster.call("publish", TOPICS[0], lines=["four"])  # so that the replica is out of sync
     cluster.start("1")
