@@ -68,6 +68,7 @@ class Group:
     dying: set[int] = dataclasses.field(default_factory=set)  # what may be on its way to a dead-letter exchange
     protected: set[int] = dataclasses.field(default_factory=set)  # what was here while it had such an exchange
     has_kept_letters: bool = False  # without a route; RabbitMQ drops those
+    has_extra_letters: bool = False  # it has received such letters, which take room
     is_fragile: bool = False  # it has so few attempts that any message may die
     is_jumbled: bool = False  # nobody knows which messages are the oldest
 
@@ -304,15 +305,14 @@ class Oracle:
             queue.protected |= queue.debts.keys()
         expired = {number for number, at in queue.expires_at.items() if at <= now}
         overflowed = set(overflowing(queue, settings))
-        if overflowed and "max-priority" in settings or topic.name in self.incomparable:
+        if overflowed and ("max-priority" in settings or queue.has_extra_letters) or topic.name in self.incomparable:
             self.incomparable |= {topic.name, target or topic.name}
         for why, numbers in (EXPIRED, expired), (OVERFLOW, overflowed):
             queue.dying |= numbers
             queue.excuse(why, numbers - queue.protected)
         queue.has_kept_letters |= target not in self.topics and bool(queue.dying & queue.protected)
-        if queue.has_kept_letters and target in self.topics and any(overflowing(self.topics[target].groups[QUEUE],
-                                                                                self.settings(self.topics[target]))):
-            self.incomparable.add(target)  # those letters have taken room there
+        if queue.has_kept_letters and target in self.topics:
+            self.topics[target].groups[QUEUE].has_extra_letters = True
         queue.is_fragile |= "delivery-limit" in settings
         for number in queue.debts.keys() if queue.is_fragile else queue.debts.keys() & queue.dying:
             debt = queue.debts[number]
