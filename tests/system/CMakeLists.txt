@@ -69,7 +69,7 @@ target_link_libraries(waybill-bulk PRIVATE waybill_client CLI11::CLI11)
 foreach(subject IN ITEMS command_line administration alarms bench service compressed
                          cluster_command cut_log cut_table rolling_restart partition_away operations ends
                          restored streams trace waiting adopt backlog full_disk lost journal_end first_format
-  metrics metadata_rows node_life one_cut archive_safety silent_dns
+  metrics metadata_rows node_life one_cut archive_safety restore_until silent_dns
   daily_use damaged_checkpoint
   restored_version racks definitions
   browse amqp_command
