@@ -133,6 +133,10 @@ class World:
         for group in topic.groups:
             self.dead_letters(topic, group)
 
+    def note_trash(self) -> None:
+        with contextlib.suppress(Refused):  # release 0.2.0 has none
+            self.known_trash |= {each["item"] for each in self.native().call("trash", "list")}
+
     def declare(self, queue: Topic) -> None:
         queue.used_at = time.time()
         self.insist(lambda: self.over_amqp(queue, lambda connection: connection.declare(queue)), ())

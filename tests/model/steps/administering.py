@@ -75,7 +75,10 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
     world.apply_settings()
     if undo:
         topic.replay()
-        world.command("trash", "restore", topic.name, "--group", group, refusals=(*MISSING, "not_found"))
+        words = "trash", "restore", topic.name, "--group", group
+        if not world.command(*words, refusals=(*MISSING, "not_found", "limit_reached")):
+            set_group(world, topic, group, "--max-length=none")  # as `limit_reached` advises
+            world.command(*words, refusals=(*MISSING, "not_found"))
         set_group(world, topic, group)  # an empty one does not go to the trash
         topic.groups[group].ordered = False
     else:
@@ -109,14 +112,15 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
     else:
         world.oracle.delete(topic.name)
     if not world.rabbitmq:
-        with contextlib.suppress(Refused):
-            world.known_trash |= {each["item"] for each in world.native().call("trash", "list")}
+        world.note_trash()
     create(world, Topic(topic.name, topic.partitions, topic.kind, topic.arguments, topic.is_exclusive))
 
 
-@step("redrive", weight=3, after="consume", group=GROUP)
-def redrive(world: World, topic: Topic, group: str = "billing") -> bool:
-    if not knows(topic, group) or not world.dead_letters(topic, group):
+@step("redrive", weight=3, after="consume")
+def redrive(world: World, topic: Topic) -> bool:
+    """The first group that has dead letters."""
+    group = next((each for each in topic.groups if knows(topic, each) and world.dead_letters(topic, each)), "")
+    if not group:
         return False
     topic.replay()
     topic.groups[group].rejected.clear()

@@ -101,6 +101,8 @@ def start_from(world: World, oracle: Oracle, restored: list[str]) -> None:
         for name in world.oracle.topics.keys() - listed:
             world.oracle.forget(name)
     world.is_wrecked = False
+    world.known_trash = set()  # a topic that was deleted later is in use again
+    world.note_trash()
     for queue in list(world.oracle.topics.values()):
         if queue.may_be_missing:
             world.declare(queue)
