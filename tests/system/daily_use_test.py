@@ -162,9 +162,9 @@ def a_node_that_goes(cli: programs.CommandLine, node: programs.Node) -> None:
     """Somebody waits for the end of a silence, and then nobody is there who could end it."""
     run = cli.begin("consume", "orders", "--group", "night", "--idle-exit", "4s", stdout=subprocess.DEVNULL,
                     stderr=subprocess.PIPE, text=True)
-    while not any(each["group"] == "night" and each["partitions"][0]["consumers"] == 1
-                  for each in cli.objects("group", "list", "orders")):
-        pass
+    # The node counts a consumer before the command knows that it has subscribed. An ack comes after that.
+    until("the waiting messages are acknowledged", lambda: any(
+        each["group"] == "night" and each["acked"] == 3 for each in cli.audit()[1]["orders", 0]["groups"]))
     node.kill()
     told = run.communicate(timeout=120)[1]
     spans = re.findall(r"o node has responded for topic 'orders' for (\d+) s", told)

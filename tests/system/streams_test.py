@@ -16,7 +16,7 @@ import time
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
-from support.checks import must, say  # noqa: E402
+from support.checks import must, say, until  # noqa: E402
 
 
 def summary_of(told):
@@ -168,14 +168,17 @@ def nobody_answers(binaries):
             cli.call("topic", "create", "ten")
             cli.call("publish", "ten", "--deliver-at", "10m", lines=range(10))
             must("nothing came", cli.try_call("consume", "ten", "--group", "g", "--idle-exit", "1")[0] == 0)
-            runs = [cli.begin("--timeout", "3s", "consume", "ten", "--group", "g", "--idle-exit", "2s", *more,
-                              stdout=-1, stderr=subprocess.STDOUT, text=True) for more in ((), ("--exec", "cat"))]
-            while sum(p["consumers"] for p in cli.objects("group", "describe", "ten", "g")[0]["partitions"]) < 2:
-                time.sleep(0.01)
+            cli.call("group", "set", "ten", "h")
+            cli.call("publish", "ten", lines=["now"])
+            runs = [cli.begin("--timeout", "3s", "consume", "ten", "--idle-exit", "2s", *more, stdout=subprocess.DEVNULL,
+                              stderr=subprocess.PIPE, text=True) for more in (("-g", "g"), ("-g", "h", "--exec", "cat"))]
+            # The node counts a consumer before the command knows that it has subscribed. An ack comes after that.
+            until("both have acknowledged",
+                  lambda: sum(group["acked"] for books in cli.audit()[1].values() for group in books["groups"]) == 2)
         finally:
             node.kill_if_alive()
         for run in runs:
-            told = run.communicate(timeout=60)[0]
+            told = run.communicate(timeout=60)[1]
             must("nobody answered", run.returncode == 1 and "no node has responded" in told.lower(), (run.returncode, told))
         status, told = cli.try_call("--timeout", "1s", "consume", "ten", "--group", "g", "--idle-exit", "1")
         must("and where no node is at all", status == 1, told)
