@@ -12,7 +12,7 @@ from pathlib import Path
 import features
 from clients import http_api
 from ending import finish
-from oracle import CONFIRMED, EXPIRED, RETENTION, UNUSED, Finding
+from oracle import CONFIRMED, EXPIRED, LASTING, RETENTION, UNUSED, Finding
 from planner import Plan
 from steps import KINDS, Step
 from steps.backing_up import remember
@@ -91,9 +91,10 @@ def play(world: World, plan: Plan) -> set[int]:
 def unseen(world: World) -> set[int]:
     """The confirmed messages that no client got, without those that the brokers may drop differently: those of an
     incomparable queue; a stream's old messages, which RabbitMQ removes in segments; those of a queue that expires, which
-    RabbitMQ notices some seconds late; and those that expire again behind a dead-letter exchange, where RabbitMQ's arrive later,
-    because they expire only at the head of a queue."""
-    exempt = {debt.message.number for group, debt in world.oracle.debts() if group.split("/")[0] in world.oracle.incomparable}
+    RabbitMQ notices some seconds late; and those that expire into a dead-letter exchange and are discarded behind it, where
+    RabbitMQ's arrive later, because they expire only at the head of a queue."""
+    exempt = {debt.message.number for group, debt in world.oracle.debts() if group.split("/")[0] in world.oracle.incomparable
+              or debt.may_be_gone and debt.excuses and debt.message.expires_at < debt.message.sent_at + LASTING}
     return {debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED
             and not debt.excuses & {RETENTION, UNUSED, *[EXPIRED] * debt.may_be_gone}} - exempt - world.seen
 
