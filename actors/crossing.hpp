@@ -26,7 +26,7 @@
   X(forced_leader, 5)                                                                              \
   X(replica_end, 2)                                                                                \
   X(stray_copy, 6)                                                                                 \
-  X(stray_copies, 2)                                                                               \
+  X(stray_copies, 4, 2, 2)                                                                         \
   X(led_partition, 3)                                                                              \
   X(install_piece, 5)                                                                              \
   X(books_mark, 2)                                                                                 \

@@ -77,6 +77,9 @@ struct led_partition {
 struct stray_copies {
   std::vector<stray_copy> copies;
   std::vector<std::string> topics; ///< what their node knows of their topics: `known_topic`
+  // Another node may take a partition for lost that this one does not.
+  std::vector<partition_id> served{};   ///< it knows their leaders
+  std::vector<stray_copy> leaderless{}; ///< its replicas that wait for an ordinary election
 };
 /// What was taken in again, or would be.
 struct adoption {

@@ -175,7 +175,8 @@ public:
   forced_info force_leader(const std::string& topic, std::uint32_t partition,
                            const std::string& node);
   /// Adopts copies that no node serves because the coordinator has lost their records. Returns when
-  /// the coordinator has records again; the copies lead soon after.
+  /// the coordinator has records again; the copies lead soon after. It does not wait for nodes that
+  /// do not answer: check `silent` and `may_lack` in a dry run, and pass its `plan` as `shown`.
   adoption_info adopt_copies(const adoption_wish& wish);
   /// An administrator gets all users; any other user gets only itself.
   user_list list_users();

@@ -6,6 +6,7 @@ Example: tests/system/adopt_test.py --bin build/release/apps
 """
 import pathlib
 import shutil
+import subprocess
 import sys
 import tempfile
 
@@ -92,6 +93,27 @@ def copies_are_taken_in_again(cluster):
     say("all nodes were started again: one command took everything in")
 
 
+def adoption_waits_for_the_nodes_with_more(cluster: Cluster) -> None:
+    """Node 1 has missed messages, and is the first to register with the empty ZooKeeper."""
+    cluster.await_in_sync()
+    cluster.stop("1")
+    cluster.call("publish", "orders", lines=lines_of("missed", 10))
+    cluster.kill("2", "3")
+    cluster.replace_zookeeper()
+    cluster.start("1")
+    until("node 1 offers its replicas", lambda: "did not report" in cluster.try_call("cluster", "adopt", "--dry-run")[1])
+    log = cluster.work / "adopt.log"
+    with log.open("w") as output, cluster.begin("cluster", "adopt", "--yes", stdout=output, stderr=subprocess.STDOUT) as adopt:
+        until("the command waits or ends", lambda: "Waiting" in log.read_text() or adopt.poll() is not None)
+        cluster.start()
+    must("it has waited for both nodes", "node 2 and node 3" in log.read_text(), log.read_text())
+    must("and succeeds", adopt.returncode == 0, log.read_text())
+    until("all three have a replica", lambda: is_whole(cluster, "orders"))
+    must("nothing is missing", cluster.call("consume", "orders", "--group", "billing", "--idle-exit", "2").splitlines()
+         == lines_of("missed", 10))
+    say("an unattended adoption waited for the nodes that had more")
+
+
 def a_single_node_joins(binaries, work):
     port = programs.free_port()
     directory = work / "joined"
@@ -128,6 +150,7 @@ def main():
         with Cluster(binaries, work) as cluster:
             leaders_go_on(cluster)
             copies_are_taken_in_again(cluster)
+            adoption_waits_for_the_nodes_with_more(cluster)
         a_single_node_joins(binaries, work)
 
 

@@ -32,14 +32,19 @@ stray_copies adoption_desk::strays() const {
       all.insert({t.record.id, number});
   std::set<topic_id> theirs;
   for (const auto& id : all) {
-    if (!is_stray(id))
+    const bool needs_adoption = is_stray(id);
+    const bool is_served = all_.leaders.find(id) != nullptr;
+    if (is_served)
+      found.served.push_back(id);
+    const auto* const replica = all_.topics.copy_of(id);
+    if (!needs_adoption && (is_served || !replica || replica->keeper().is_given_up()))
       continue;
     const auto here = all_.scope.node->data->current(id);
     if (!here)
       continue;
-    found.copies.push_back({id, here->copy, here->last, here->next_offset,
-                            all_.scope.node->data->promised(id),
-                            here->damage ? here->damage->detail : ""});
+    (needs_adoption ? found.copies : found.leaderless)
+        .push_back({id, here->copy, here->last, here->next_offset,
+                    all_.scope.node->data->promised(id), here->damage ? here->damage->detail : ""});
     theirs.insert(id.topic);
   }
   // Deleted topics are told as well: a node that was away then still has copies of them.
@@ -69,6 +74,8 @@ struct adoption_desk::adopting {
     heard.insert(node);
     if (!what.copies.empty())
       question.copies[node] = what.copies;
+    question.leaderless[node] = what.leaderless;
+    question.served.insert(what.served.begin(), what.served.end());
     for (const auto& text : what.topics) {
       auto each = parse_known_topic(text);
       if (each && each->record.deleted) {

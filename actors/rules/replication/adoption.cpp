@@ -12,10 +12,14 @@ namespace waybill {
 
 namespace {
 
-using found_copy = std::pair<std::string, const stray_copy*>; ///< its node first
+struct found_copy {
+  std::string node;
+  const stray_copy* replica = nullptr;
+  bool is_stray = true; ///< else it is `leaderless`
+};
 
 auto amount_of(const found_copy& each) {
-  return std::tuple{each.second->last.written, each.second->last.index};
+  return std::tuple{each.replica->last.written, each.replica->last.index};
 }
 
 /// People may call a topic by its id, or by the name that the node has kept.
@@ -39,28 +43,30 @@ adopted_partition plan_partition(const adoption_question& q, const stray_topic& 
   adopted_partition plan{.number = number};
   std::vector<found_copy> sound;
   for (const auto& each : copies) {
-    plan.promised = std::max({plan.promised, each.second->promised, each.second->last.written});
-    if (each.second->damage.empty())
+    plan.promised = std::max({plan.promised, each.replica->promised, each.replica->last.written});
+    if (each.replica->damage.empty())
       sound.push_back(each);
   }
   plan.found = static_cast<std::uint32_t>(sound.size());
   // Every confirmed message lies on at least this many replicas.
   const auto keepers = topic.is_local ? 1 : topic.min_in_sync;
-  plan.may_lack = topic.replicas == 0 || sound.size() + keepers <= topic.replicas;
+  // A leaderless one proves nothing: an old record may have made it a replica again.
+  const auto former = std::ranges::count_if(sound, &found_copy::is_stray);
+  plan.may_lack = topic.replicas == 0 || former + keepers <= topic.replicas;
   if (sound.empty())
     return plan;
   const auto most = amount_of(*std::ranges::max_element(sound, {}, amount_of));
   std::vector<found_copy> equal;
   std::ranges::copy_if(sound, std::back_inserter(equal),
                        [&](const found_copy& each) { return amount_of(each) == most; });
-  const auto& [node, copy] = equal[number % equal.size()];
-  plan.leader = node;
-  plan.copy = copy->copy;
-  plan.next_offset = copy->next_offset;
-  plan.replicas.push_back(node);
+  const auto& best = equal[number % equal.size()];
+  plan.leader = best.node;
+  plan.copy = best.replica->copy;
+  plan.next_offset = best.replica->next_offset;
+  plan.replicas.push_back(best.node);
   for (const auto& each : copies)
-    if (each.first != node)
-      plan.replicas.push_back(each.first);
+    if (each.node != best.node)
+      plan.replicas.push_back(each.node);
   if (q.is_clustered)
     fill_up(plan.replicas, q.live, wanted, number);
   return plan;
@@ -69,6 +75,10 @@ adopted_partition plan_partition(const adoption_question& q, const stray_topic& 
 std::string hindrance(const adoption_question& q, const stray_topic& topic,
                       const adopted_topic& plan) {
   const auto id = std::to_string(plan.id.value);
+  for (const auto& each : plan.partitions)
+    if (!each.leader.empty() && q.served.contains({plan.id, each.number}))
+      return "partition " + std::to_string(each.number) +
+             " still has a leader, which will restore its record; try again in a few seconds";
   if (plan.name.empty())
     return "its name is unknown: give it one with --as " + id + "=NAME";
   if (!topic.is_known && q.names_in_use.contains(plan.name))
@@ -79,16 +89,27 @@ std::string hindrance(const adoption_question& q, const stray_topic& topic,
   return {};
 }
 
+/// All replicas of the partitions that need adoption, by topic and partition.
+auto candidates(const adoption_question& q) {
+  std::map<topic_id, std::map<std::uint32_t, std::vector<found_copy>>> found;
+  for (const auto& [node, replicas] : q.copies)
+    for (const auto& each : replicas)
+      found[each.partition.topic][each.partition.number].push_back({node, &each});
+  for (const auto& [node, replicas] : q.leaderless)
+    for (const auto& each : replicas)
+      if (const auto topic = found.find(each.partition.topic);
+          topic != found.end() && topic->second.contains(each.partition.number) &&
+          each.last != log_position{})
+        topic->second[each.partition.number].push_back({node, &each, false});
+  return found;
+}
+
 } // namespace
 
 std::vector<adopted_topic> plan_adoption(const adoption_question& q, const adopt_wish& wish) {
-  std::map<topic_id, std::map<std::uint32_t, std::vector<found_copy>>> by_topic;
-  for (const auto& [node, copies] : q.copies)
-    for (const auto& each : copies)
-      by_topic[each.partition.topic][each.partition.number].emplace_back(node, &each);
   std::vector<adopted_topic> all;
   auto in_use = q;
-  for (const auto& [id, partitions] : by_topic) {
+  for (const auto& [id, partitions] : candidates(q)) {
     const auto found = q.topics.find(id);
     auto topic = found == q.topics.end() ? stray_topic{} : found->second;
     if (found == q.topics.end()) // its promise is unknown: assume two disks if there are two copies

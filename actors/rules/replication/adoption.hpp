@@ -70,13 +70,16 @@ struct adoption_question {
   std::set<std::string> names_in_use{};
   std::vector<std::string> live{}; ///< nodes that can get replicas
   bool is_clustered = true;
+  /// By node. These need no adoption themselves, but may have more than the `copies`.
+  std::map<std::string, std::vector<stray_copy>> leaderless{};
+  std::set<partition_id> served{}; ///< some node knows their leaders
 };
 
 /// The plan, by topic id. A topic that the coordinator does not know gets all its partitions, even
 /// those without a copy. The copy with the longest log leads: by its last entry's epoch, then by
 /// index. That copy has all confirmed messages, if so many copies are left that one was in the last
 /// in-sync set. Among equal copies the partitions take turns. Damaged copies never lead; they
-/// follow.
+/// follow. A topic is not adopted while that would replace a leader.
 /// @returns the topics that the wish names; all if it names none
 [[nodiscard]] std::vector<adopted_topic> plan_adoption(const adoption_question& q,
                                                        const adopt_wish& wish);

@@ -29,11 +29,17 @@ this command recovers the rest. Start all nodes first.
 Each topic is recovered with its name, settings, groups, offsets and dead letters. The most complete
 replica of each partition becomes the leader, and the others catch up from it. The command warns if
 it found too few replicas to be sure that they contain every confirmed message. It shows its plan
-and asks for confirmation.
+and asks for confirmation. With --yes it instead waits up to 30 seconds for nodes that do not answer
+and may have more. After that it continues without the messages that only they have.
 
 --replicas sets the number of replicas per partition, of which at least two must confirm each
 message. The topics of a single node have only one.
 Exit status: 0 everything is served, or --dry-run succeeded; 1 something is not served.)";
+
+/// A running node takes several session timeouts to register with a ZooKeeper that has lost its
+/// data.
+constexpr std::chrono::seconds silent_nodes_timeout{30};
+constexpr milliseconds poll_interval{250};
 
 struct adopt_settings {
   adoption_wish wish;
@@ -86,12 +92,40 @@ std::string to_text(const adoption_info& told) {
   return (shown.empty() ? "" : shown.text()) + text;
 }
 
+bool may_lack_messages(const adoption_info& plan) {
+  return std::ranges::any_of(plan.topics, [](const auto& topic) {
+    return std::ranges::any_of(topic.partitions, &adopted_partition_info::may_lack);
+  });
+}
+
+/// If silent nodes may have more than `plan` has found, waits for them and for their leaders.
+/// @returns the last plan
+adoption_info await_silent_nodes(context& c, client& server, const adoption_wish& dry_run,
+                                 adoption_info plan,
+                                 std::chrono::steady_clock::time_point deadline) {
+  const auto has_time = [deadline] { return std::chrono::steady_clock::now() < deadline; };
+  if (plan.silent.empty() || !may_lack_messages(plan) || !has_time())
+    return plan;
+  c.err.note("Waiting up to " + std::to_string(silent_nodes_timeout.count()) + " s for node " +
+             joined(plan.silent, " and node ") + ", which may have more messages.");
+  while ((!plan.silent.empty() || may_lack_messages(plan)) && has_time()) {
+    pause(poll_interval, stop_signal::requested);
+    if (stop_signal::requested())
+      throw client_error{{ec::not_allowed, "Nothing was changed."}};
+    plan = server.adopt_copies(dry_run);
+  }
+  return plan;
+}
+
 status adopt(context& c, adopt_settings s) {
   client depot = c.connect();
   auto plan = s.wish;
   plan.dry_run = true;
   auto told = depot.adopt_copies(plan);
+  const auto deadline = std::chrono::steady_clock::now() + silent_nodes_timeout;
   do {
+    if (s.yes && !s.wish.dry_run) // nobody reads the warning in time
+      told = await_silent_nodes(c, depot, plan, told, deadline);
     const bool has_work = !std::ranges::all_of(told.topics, is_hindered);
     if (s.wish.dry_run || !has_work) {
       answer(c, adoption_json(told), to_text(told));
@@ -101,8 +135,8 @@ status adopt(context& c, adopt_settings s) {
       c.err.note((told.is_other ? "The plan has changed:\n" : "") + to_text(told));
       if (!confirmed_by_user("These replicas will be adopted as shown."))
         throw client_error{{ec::not_allowed, "Nothing was changed."}};
-      s.wish.shown = told.plan;
     }
+    s.wish.shown = told.plan;
     told = depot.adopt_copies(s.wish);
   } while (told.is_other);
   const auto missing = wait_for_leaders(depot, told, c.timeout.value_or(adopted_lead_within),

@@ -686,6 +686,63 @@ TEST_CASE("what another node remembers as deleted is not taken in again: its cop
   caf::anon_send_exit(other, caf::exit_reason::user_shutdown);
 }
 
+TEST_CASE("an adoption heeds the leaders and replicas that another node has not given up") {
+  const member_record here{"node-1", copy_id{7}, process_id{9}};
+  const bool is_served = GENERATE(false, true);
+  replica_scene s{milliseconds{1'000}, here, {here}, {"node-1"}, 1};
+  s.lose(partition_key(s.orders));
+  s.lose(topic_key("orders"));
+  const known_topic orders{"orders", {.id = s.orders.topic, .partitions = 1}, 2};
+  stray_copies report{{}, {to_text(orders)}};
+  if (is_served)
+    report.served = {s.orders};
+  else
+    report.leaderless = {{s.orders, copy_id{8}, {log_index{50}, epoch{5}, {}}, {}, epoch{5}, ""}};
+  const auto other = s.system.spawn([report]() -> caf::behavior {
+    return {[](atom::leads, const std::string&, const std::vector<led_partition>&) {},
+            [report](atom::adopt) { return stray_copies{report}; }};
+  });
+  const auto supervisor = s.start_supervisor();
+  const scope_of supervisor_lives{supervisor};
+  s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
+  s.asker->send(
+      supervisor, atom::peer_v,
+      peer_news{"node-2", process_id{2}, peer_news::state::up, caf::actor_cast<peer_actor>(other)});
+  s.asker->request(supervisor, patience, atom::adopt_v, adopt_wish{})
+      .receive([](const adoption_ptr&) {}, s.fail);
+  const auto written = s.read(partition_key(s.orders));
+  if (is_served)
+    CHECK(written.version == 0);
+  else
+    CHECK(parse_partition_record(written.value)->leader.node == "node-2");
+  caf::anon_send_exit(other, caf::exit_reason::user_shutdown);
+}
+
+TEST_CASE("a node reports its replica as leaderless until it knows a leader") {
+  const member_record here{"node-1", copy_id{7}, process_id{9}};
+  const member_record there{"node-2", copy_id{8}, process_id{2}};
+  replica_scene s{milliseconds{1'000}, there, {there}, {"node-2", "node-1"}, 1};
+  const auto supervisor = s.start_supervisor();
+  const scope_of supervisor_lives{supervisor};
+  s.asker->request(supervisor, patience, atom::open_v).receive([](done) {}, s.fail);
+  stray_copies report;
+  const auto ask = [&] {
+    s.asker->request(supervisor, patience, atom::adopt_v)
+        .receive([&](const stray_copies& now) { report = now; }, s.fail);
+  };
+  const auto end = std::chrono::steady_clock::now() + patience;
+  while (report.leaderless.empty() && std::chrono::steady_clock::now() < end)
+    ask();
+  REQUIRE(report.leaderless.size() == 1);
+  CHECK(report.leaderless.front().copy == here.copy);
+  CHECK(report.served.empty());
+  const led_partition led{s.orders, epoch{5}, caf::actor_cast<caf::strong_actor_ptr>(s.asker)};
+  s.asker->send(supervisor, atom::leads_v, there.node, std::vector{led});
+  ask();
+  CHECK(report.leaderless.empty());
+  CHECK(report.served == std::vector{s.orders});
+}
+
 TEST_CASE(
     "a copy of which no record is left is taken in again with its topic's name and settings") {
   const member_record here{"node-1", copy_id{7}, process_id{9}};

@@ -67,6 +67,30 @@ TEST_CASE("it is told when none of the copies that are there may have been in sy
   CHECK(only_one(q).may_lack);
 }
 
+TEST_CASE("a replica that waits for an ordinary election competes, but starts no adoption",
+          "[adoption]") {
+  auto q = with_copies({{"a", {copy_at(5, 50)}}});
+  q.leaderless["c"] = {copy_at(5, 60)};
+  CHECK(only_one(q).replicas == std::vector<std::string>{"c", "a", "b"});
+  CHECK(only_one(q).may_lack); // it may not have been a replica in the end
+  q.leaderless["c"].front().last = {};
+  CHECK(only_one(q).found == 1);
+  q.topics[orders].is_known = true;
+  q.leaderless["c"] = {copy_at(5, 60, 1)};
+  CHECK(only_one(q).leader == "a");
+  q.copies.clear();
+  CHECK(plan_adoption(q, {}).empty());
+}
+
+TEST_CASE("a leader that still serves is not replaced", "[adoption]") {
+  auto q = with_copies({{"a", {copy_at(5, 50)}}});
+  q.topics[orders].partitions = 2;
+  q.served = {{orders, 1}};
+  CHECK(plan_adoption(q, {}).front().hindrance.empty());
+  q.served = {{orders, 0}};
+  CHECK_THAT(plan_adoption(q, {}).front().hindrance, Catch::Contains("0 still has a leader"));
+}
+
 TEST_CASE("of a topic that was deleted nothing is taken in", "[adoption]") {
   auto q = with_copies({{"a", {copy_at(5, 50)}}});
   q.topics[orders].was_deleted = true;
