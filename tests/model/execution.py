@@ -91,10 +91,11 @@ def play(world: World, plan: Plan) -> set[int]:
 def unseen(world: World) -> set[int]:
     """The confirmed messages that no client got, without those that the brokers may drop differently: those of an
     incomparable queue; a stream's old messages, which RabbitMQ removes in segments; those of a queue that expires, which
-    RabbitMQ notices some seconds late; and those that expire into a dead-letter exchange and are discarded behind it, where
-    RabbitMQ's arrive later, because they expire only at the head of a queue."""
+    RabbitMQ notices some seconds late; and dead letters that a discard finds in one broker and misses in the other, because
+    RabbitMQ expires messages only at the head of a queue, and does not wait for room in the target."""
     exempt = {debt.message.number for group, debt in world.oracle.debts() if group.split("/")[0] in world.oracle.incomparable
-              or debt.may_be_gone and debt.excuses and debt.message.expires_at < debt.message.sent_at + LASTING}
+              or debt.may_be_gone and debt.excuses and (debt.message.expires_at < debt.message.sent_at + LASTING
+                                                        or debt.message.number in world.oracle.held_up)}
     return {debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED
             and not debt.excuses & {RETENTION, UNUSED, *[EXPIRED] * debt.may_be_gone}} - exempt - world.seen
 

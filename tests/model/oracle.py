@@ -69,6 +69,7 @@ class Group:
     protected: set[int] = dataclasses.field(default_factory=set)  # what was here while it had such an exchange
     has_kept_letters: bool = False  # without a route; RabbitMQ drops those
     has_extra_letters: bool = False  # it has received such letters, which take room
+    has_met_full_target: bool = False  # later dead letters wait behind those that RabbitMQ has dropped
     is_fragile: bool = False  # it has so few attempts that any message may die
     is_jumbled: bool = False  # nobody knows which messages are the oldest
 
@@ -128,7 +129,11 @@ class Topic:
         group.excuse(DELETED)
 
     def keep(self, wanted: bool) -> None:
-        self.kept.debts = {each.number: Debt(each) for each in self.for_new_groups()} if wanted else {}
+        """What the groups have filtered earlier may be in the trash only, so the topic no longer has it."""
+        debts = [each for group in [*self.groups.values(), self.kept] for each in group.debts.values()]
+        trashed = {each.message.number for each in debts if FILTER in each.excuses} - {
+            each.message.number for each in debts if not each.excuses}
+        self.kept.debts = {each.number: Debt(each) for each in self.for_new_groups() if wanted and each.number not in trashed}
         self.keeps = wanted
 
     def purge(self, name: str) -> None:
@@ -231,6 +236,8 @@ class Oracle:
         self.policies: dict[str, Policy] = {}
         self.orphans: list[tuple[str, Group]] = []  # of topics that were deleted or have vanished
         self.incomparable: set[str] = set()  # the queues whose messages may differ from RabbitMQ's by design
+        self.held_up: set[int] = set()  # dead letters that may have waited for room in their target
+        self.lingering: set[str] = set()  # exclusive queues that have ended; their bindings go a moment later
 
     def settings(self, topic: Topic) -> Settings:
         return effective(topic.name, topic.kind, topic.arguments, self.policies) if topic.kind else {}
@@ -243,6 +250,7 @@ class Oracle:
     def delete(self, name: str) -> None:
         for group in self.topics[name].everybody():
             group.excuse(DELETED)
+        self.lingering |= {name} if self.topics[name].is_exclusive else set()
         self.forget(name)
 
     def disturb(self) -> None:
@@ -324,6 +332,14 @@ class Oracle:
                 receiver.is_jumbled = True
                 if "dead-letter-routing-key" not in self.settings(self.topics[target]):
                     receiver.protected.discard(number)  # it may arrive only now
+            elif target in self.lingering:
+                debt.excuses.add(DELETED)
+        queue.has_met_full_target |= bool(queue.dying) and target in self.topics and self.may_refuse(self.topics[target])
+        self.held_up |= queue.dying if queue.has_met_full_target else set()
+
+    def may_refuse(self, topic: Topic) -> bool:
+        settings = self.settings(topic)
+        return settings.pop("overflow", "") == "reject-publish" and any(overflowing(topic.groups[QUEUE], settings))
 
     def debts(self) -> Iterator[tuple[str, Debt]]:
         """Each with its group, as TOPIC/GROUP."""

@@ -96,6 +96,15 @@ class Groups(Case):
         with self.assertRaisesRegex(Finding, "disordered"):
             topic.check_order("a", [(2, True), (1, True)])
 
+    def test_keep_covers_filtered_messages_only_if_it_came_first(self) -> None:
+        topic = self.topic("billing")
+        topic.groups["billing"].tag = "green"
+        for _ in range(2):
+            self.publish(topic, 1, tag="blue")
+            self.oracle.apply_settings(0)
+            topic.keep(True)
+        self.assertEqual(list(topic.kept.debts), [2])
+
 
 class Queues(Case):
     def test_a_limit_excuses_the_oldest_that_no_consumer_holds(self) -> None:
@@ -131,6 +140,25 @@ class Queues(Case):
             self.publish(target, count)
             self.oracle.apply_settings(2)
             self.assertEqual(self.oracle.incomparable, incomparable)
+
+    def test_dead_letters_are_held_up_once_their_target_may_have_refused_one(self) -> None:
+        target = self.queue("failed", {"max-length": 1, "overflow": "reject-publish"})
+        source = self.queue("jobs", {"max-length": 1, "dead-letter-routing-key": "failed"})
+        self.publish(source, 2)
+        self.oracle.apply_settings(0)
+        self.assertEqual(self.oracle.held_up, set())
+        self.publish(target, 1)
+        self.publish(source, 1)
+        self.oracle.apply_settings(0)
+        self.assertLessEqual({1, 2}, self.oracle.held_up)
+        self.assertNotIn(3, self.oracle.held_up)
+
+    def test_only_an_exclusive_target_may_take_dead_letters_with_it_after_its_end(self) -> None:
+        for name, is_exclusive in ("durable", False), ("exclusive", True):
+            self.queue(name, {}).is_exclusive = is_exclusive
+            self.publish(self.queue(f"to-{name}", {"message-ttl": 1000, "dead-letter-routing-key": name}), 1)
+            self.oracle.delete(name)
+        self.assertEqual([self.owed("to-durable/queue", 2), self.owed("to-exclusive/queue", 2)], [[1], []])
 
     def test_a_queue_takes_the_best_policy_that_suits_its_type(self) -> None:
         policies = {"mirror": Policy(".*", {"ha-mode": "all"}, 1), "short": Policy(r"\Ajobs\z", {"max-length": 2}, 0)}
