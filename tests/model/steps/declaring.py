@@ -8,7 +8,7 @@ from hypothesis import strategies
 
 from clients import kafka_api
 from clients.amqp import EXCHANGE
-from oracle import QUEUE, Group, Topic, overflowing
+from oracle import QUEUE, Group, Topic
 from queue_settings import Policy, Settings
 from steps import GROUP, Choice, Drawn, Hint, step
 from world import MISSING, World
@@ -92,8 +92,7 @@ def change_policy(world: World, policy: str, new: Policy | None) -> None:
             world.meet("policies", queue.name)
         group = queue.groups[QUEUE]
         group.is_jumbled |= not all(group.held.values()) or bool(group.left - group.acked)  # a new leader counts them now
-        settings = world.oracle.settings(queue)
-        if settings.pop("overflow", "") == "reject-publish" and queue.kind == "classic" and any(overflowing(group, settings)):
+        if queue.kind == "classic" and world.oracle.may_refuse(queue):
             world.oracle.incomparable.add(queue.name)  # RabbitMQ applies the new limit first, with its former overflow
         if queue.may_be_missing and queue.name in world.oracle.topics:
             world.declare(queue)
