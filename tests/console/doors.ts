@@ -79,7 +79,7 @@ export const doors: Tests = {
     const page = await newPage(browser, proxied);
     await open(page, depot.origin);
     await logIn(page, "", token ?? "");
-    await sees(card(page, "Active alerts"), "mailer lacks the grant “monitor *”");
+    await sees(card(page, "Active alarms"), "mailer lacks the grant “monitor *”");
     await toScreen(page, "Connections");
     await sees(page.getByRole("main"), "mailer lacks the grant “administer”");
     await toScreen(page, "Topics");
@@ -95,7 +95,7 @@ export const doors: Tests = {
     const depot = await new Depot(programs).alone("--http.access=look");
     await page.context().grantPermissions(["clipboard-read"]);
     await open(page, depot.origin);
-    await sees(card(page, "Active alerts"), "No active alerts");
+    await sees(card(page, "Active alarms"), "No active alarms");
     await picture(scene, "empty");
     await axeFindsNothing(page);
     const lines = [];

@@ -50,9 +50,9 @@ export const failure: Tests = {
   async "is anything wrong, and where do I begin; what happened then"({ page, depot }) {
     await sees(card(page, "Nodes"), new RegExp(`node ${killed} [^✓]*✕`));
     await sees(page.getByRole("main"), `Node ${killed} has not responded since`);
-    await sees(card(page, "Active alerts"), /(warning|critical)/);
+    await sees(card(page, "Active alarms"), /(warning|critical)/);
     await follow(page, /what to do/);
-    await sees(card(page, "Active alerts"), "What to do:");
+    await sees(card(page, "Active alarms"), "What to do:");
     const [change] = (await depot.api<Schema["AlarmChanges"]>("/alarms/changes")).items;
     assert.ok(change);
     const changes = row(card(page, "History"), change.alarm);

@@ -75,7 +75,7 @@ export const ways: Tests = {
     for (const [key, name] of Object.entries({
       t: "Topics",
       c: "Consumers",
-      a: "Alerts",
+      a: "Alarms",
       x: "Connections",
       u: "Users",
       n: "Nodes",

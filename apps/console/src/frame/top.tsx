@@ -21,7 +21,7 @@ export const sections: { words: string; key: string; screens: [ScreenName, ...Sc
   { words: "Consumers", key: "c", screens: ["consumers"] },
   { words: "Dead letters", key: "d", screens: ["deadLetters", "letters"] },
   { words: "Trash", key: "r", screens: ["trash"] },
-  { words: "Alerts", key: "a", screens: ["alarms"] },
+  { words: "Alarms", key: "a", screens: ["alarms"] },
   { words: "Connections", key: "x", screens: ["connections"] },
   { words: "Nodes", key: "n", screens: ["nodes", "node"] },
   { words: "Users", key: "u", screens: ["users", "user"] },
@@ -143,7 +143,7 @@ export function Announcer({ alarms }: { alarms?: Schema["AlarmRow"][] }) {
   useEffect(() => {
     const nameOf = (each: Schema["AlarmRow"]) => `${each.node} ${each.alarm} ${each.subject}`;
     const raised = alarms?.find((each) => known.current?.includes(nameOf(each)) === false);
-    if (raised) tell(marked(`New alert, ${raised.level}: ${raised.detail}`));
+    if (raised) tell(marked(`New alarm, ${raised.level}: ${raised.detail}`));
     known.current = alarms?.map(nameOf);
   }, [alarms]);
   return (

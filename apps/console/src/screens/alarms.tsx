@@ -17,9 +17,9 @@ export function NoAlarms({ missing }: { missing: Schema["MissingNodes"] }) {
     <p>
       <span class="large">
         {missing.length > 0 ? (
-          <State tone="warning">No alerts on the nodes that respond</State>
+          <State tone="warning">No alarms on the nodes that respond</State>
         ) : (
-          <State tone="good">No active alerts</State>
+          <State tone="good">No active alarms</State>
         )}
       </span>{" "}
       <None>
@@ -65,7 +65,7 @@ function Standing({ alarms }: { alarms: Alarm[] }) {
 const changeColumns: Column<Alarm>[] = [
   { title: "Time", cell: (row) => <Time at={row.at} age /> },
   { title: "Change", cell: (row) => (row.raised ? <Level of={row.level} /> : <State tone="good">resolved</State>) },
-  { title: "Alert", cell: (row) => row.alarm },
+  { title: "Alarm", cell: (row) => row.alarm },
   { title: "Node", cell: (row) => row.node },
   { title: "Details", look: "wide", cell: (row) => <Said text={row.detail} /> },
 ];
@@ -74,16 +74,16 @@ export function Alarms() {
   const standing = useLive(at("/v1/alarms", {}));
   const changes = useLive(at("/v1/alarms/changes", { after: useQuery().after }));
   return (
-    <Screen title="Alerts">
+    <Screen title="Alarms">
       <Missing of={standing.data} />
-      <Card title="Active alerts">
+      <Card title="Active alarms">
         <When known={standing}>
           {({ items, total, unlisted, missing }) => (
             <>
               {items.length === 0 ? <NoAlarms missing={missing} /> : <Standing alarms={items} />}
               {total + unlisted > items.length && (
                 <Notice>
-                  These are the most severe of {counted(total + unlisted, "alert")}.{" "}
+                  These are the most severe of {counted(total + unlisted, "alarm")}.{" "}
                   <a href={at("/v1/alarms", { format: "csv" })} download="alarms.csv">
                     Save the list
                   </a>
@@ -102,11 +102,11 @@ export function Alarms() {
           {({ items, next }) => (
             <>
               <Table
-                caption="Alert history"
+                caption="Alarm history"
                 columns={changeColumns}
                 rows={items}
                 isStale={isStale}
-                empty={<Empty>No alert has been raised since the nodes started.</Empty>}
+                empty={<Empty>No alarm has been raised since the nodes started.</Empty>}
               />
               <Pages next={next} words="Older" />
             </>

@@ -26,12 +26,12 @@ interface Props {
   all: Schema["Overview"];
 }
 
-function Alerts({ all: { alarms, offline, missing } }: Props) {
+function Alarms({ all: { alarms, offline, missing } }: Props) {
   const count = alarms ? alarms.critical + alarms.warning + alarms.notice : 0;
   return (
     <Card
-      title="Active alerts"
-      aside={count > 0 && <a href={linkTo("alarms")}>{counted(count, "alert")}: what to do ›</a>}
+      title="Active alarms"
+      aside={count > 0 && <a href={linkTo("alarms")}>{counted(count, "alarm")}: what to do ›</a>}
     >
       {offline > 0 && (
         <p>
@@ -40,7 +40,7 @@ function Alerts({ all: { alarms, offline, missing } }: Props) {
           </State>
         </p>
       )}
-      {!alarms && <Empty>Alerts are not shown: {lacks("oversee")}</Empty>}
+      {!alarms && <Empty>Alarms are not shown: {lacks("oversee")}</Empty>}
       {alarms && count + offline === 0 && <NoAlarms missing={missing} />}
       {count > 0 && (
         <ul class="list">
@@ -93,7 +93,7 @@ function Whole({ all }: Props) {
           <NoTopics />
         </Card>
       )}
-      <Alerts all={all} />
+      <Alarms all={all} />
       <Totals all={all} />
       {all.nodes && (
         <History<Schema["NodePoint"]> name="cluster" link={(given) => at("/v1/series", given)} specs={clusterCharts} />
