@@ -19,3 +19,6 @@ waybill_program_test(docs_examples
 waybill_program_test(docs_commands
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill LABELS system)
+waybill_program_test(docs_clients
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/clients_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybilld waybill LABELS system)

@@ -2,7 +2,8 @@
 """The same scenarios on a real Kafka broker and on one node. Both must answer alike, but for comparison_expected.txt.
 
 The run fails on a difference that is not listed, on a listed one that has changed or is gone, and on one whose words are
-not in docs/kafka-differences.md. The first run needs micromamba in PATH, to fetch Kafka from conda-forge.
+not in docs/moving-from-kafka.md or docs/internals/kafka-protocol.md. The first run needs micromamba in PATH, to fetch
+Kafka from conda-forge.
 
 Example: tests/kafka/comparison_test.py --bin build/release/apps --cache /tmp/waybill-cache --only commits --verbose
 """
@@ -27,7 +28,8 @@ Scenario = Callable[[Client], Observations]
 SCENARIOS: dict[str, Scenario] = {
     each.__name__: each for each in (*comparison_records.SCENARIOS, *comparison_groups.SCENARIOS, *comparison_admin.SCENARIOS)}
 EXPECTED = Path(__file__).with_name("comparison_expected.txt")
-MANUAL = Path(__file__).resolve().parents[2] / "docs/kafka-differences.md"
+MANUAL = [Path(__file__).resolve().parents[2] / "docs" / each
+          for each in ("moving-from-kafka.md", "internals/kafka-protocol.md")]
 NODE_FLAGS = ("--kafka.enforce-max-message-bytes=true",)
 
 
@@ -85,8 +87,8 @@ def judge(kafka: dict[str, str], waybill: dict[str, str], expected: dict[str, Di
             failures.append(f"listed with other values: {entry(name, *found)}")
     failures += [f"not observed on both brokers: {name}" for name in sorted({*kafka, *waybill, *expected})
                  if name not in kafka or name not in waybill]
-    manual = in_one_line(MANUAL.read_text())
-    return failures + [f"{MANUAL.name} lacks the words: {words}"
+    manual = in_one_line(" ".join(each.read_text() for each in MANUAL))
+    return failures + [f"the manual lacks the words: {words}"
                        for words in sorted({each.words for each in expected.values()}) if words not in manual]
 
 

@@ -1,5 +1,5 @@
 // How other brokers have lost messages, each told again with Waybill in its place. Who it was, and
-// where that is told: docs/guarantees.md ("What other brokers have lost").
+// where that is told: README.md ("What other brokers have lost").
 #include "history.hpp"
 #include "search.hpp"
 

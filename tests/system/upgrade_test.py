@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A cluster that the first release has written is started with this one, and closed node by node while a client
-publishes: docs/security.md, "From open to closed".
+publishes: docs/security.md, "Securing an open cluster".
 
 Example: sudo tests/system/upgrade_test.py --bin build/release/apps
 """

@@ -118,8 +118,8 @@ void add_definition_commands(command_spec& app, context& c) {
       ->needs(from_rabbitmq);
   command->footer(
       "Nothing is ever deleted: what the cluster has beyond the file is listed. The whole file is "
-      "checked before the first change. If the command fails midway, run it again. docs/cli.md "
-      "describes the file.\n\n"
+      "checked before the first change. If the command fails midway, run it again. "
+      "docs/definitions.md describes the file.\n\n"
       "Exit status: 0 the cluster matches the file; 1 failure, or --dry-run has found "
       "differences.\n"
       "Example: waybill apply waybill.json --dry-run");

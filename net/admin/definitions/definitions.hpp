@@ -1,5 +1,5 @@
 // A file of definitions: topics, groups, users, and AMQP's exchanges, queues and bindings. Its
-// objects are read by the tables of the HTTP API's requests. Source: docs/cli.md.
+// objects are read by the tables of the HTTP API's requests. Source: docs/definitions.md.
 #pragma once
 
 #include "net/admin/requests.hpp"

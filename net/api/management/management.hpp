@@ -1,5 +1,5 @@
 // The part of RabbitMQ's management API that programs call, below /api. RabbitMQ defines its paths
-// and its JSON, so it has no rows in the OpenAPI document. Source: docs/management-api.md.
+// and its JSON, so it has no rows in the OpenAPI document. Source: docs/moving-from-rabbitmq.md.
 #pragma once
 
 #include "net/api/principal.hpp"

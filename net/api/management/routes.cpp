@@ -80,7 +80,7 @@ const route& route_at(std::string_view path, request& into) {
     return each;
   }
   throw problem{{ec::not_found, "Waybill's management API does not have " + http::shown(path) +
-                                    "; docs/management-api.md lists its paths"}};
+                                    "; docs/moving-from-rabbitmq.md lists its paths"}};
 }
 
 std::string error_word(unsigned status) {

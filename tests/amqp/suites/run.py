@@ -2,7 +2,7 @@
 """Runs the tests of four AMQP client libraries against Waybill or RabbitMQ. Needs root, for network namespaces.
 
 What passes on RabbitMQ is listed in on-rabbitmq/. Each of those tests must pass on Waybill, or stand in the table of
-docs/migrating.md; a test that stands there must fail.
+docs/moving-from-rabbitmq.md; a test that stands there must fail.
 """
 import argparse
 import os

@@ -6,7 +6,7 @@ import sys
 from cases import Outcome
 
 HERE = pathlib.Path(__file__).resolve().parent
-PAGE = "docs/migrating.md"
+PAGE = "docs/moving-from-rabbitmq.md"
 
 Key = tuple[str, str]  # a suite, and a test's name
 
