@@ -8,7 +8,7 @@ from steps.backing_up import restore
 from steps.consuming import protocol_for, read
 from steps.declaring import set_group
 from steps.publishing import LARGE, decide
-from world import MISSING, World
+from world import LEASE, MISSING, World
 
 TIMERS = 2.5  # seconds after which every short delay, time to live and retention has had its effect
 SILENCE_MAX = 12  # seconds without a delivery, while messages are owed; a dead letter is retried every 5 s
@@ -146,6 +146,8 @@ def check_trash(world: World) -> None:
 def finish(world: World, features: set[str]) -> set[int]:
     """@returns the messages that the broker had kept until the end"""
     held = settle_down(world)
+    if "trash" in features:
+        time.sleep(LEASE + 1)  # a purge spares what a vanished HTTP consumer holds, and no debt makes the drain wait for that
     if not world.rabbitmq:
         add_latecomers(world, "latecomer", False)
     kept = held | drain(world)

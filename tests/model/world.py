@@ -18,9 +18,10 @@ from support.zookeeper import ZOOKEEPER
 RECOVERY_TIMEOUT = 60  # seconds in which a cluster without faults must serve again
 MISSING = ("unknown_topic", "unknown_group")  # if that is a loss, the debts show it
 # Short timers, so that a run of seconds sees their effects.
-FLAGS = ["--partitions.retention-interval=200ms", "--delivery.delay=50ms", "--delivery.delay-max=200ms", "--delivery.lease=3s",
-         "--amqp.confirm-timeout=2s", "--kafka.rebalance-delay=10ms", "--kafka.auto-create=false", "--storage.disk-free-min=0",
-         "--storage.generation-bytes=16MiB", "--net.allow-insecure=true"]
+LEASE = 3  # seconds
+FLAGS = ["--partitions.retention-interval=200ms", "--delivery.delay=50ms", "--delivery.delay-max=200ms",
+         f"--delivery.lease={LEASE}s", "--amqp.confirm-timeout=2s", "--kafka.rebalance-delay=10ms", "--kafka.auto-create=false",
+         "--storage.disk-free-min=0", "--storage.generation-bytes=16MiB", "--net.allow-insecure=true"]
 
 
 @dataclasses.dataclass(frozen=True)

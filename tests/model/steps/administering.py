@@ -4,6 +4,7 @@ import contextlib
 from clients import Refused, amqp
 from oracle import QUEUE, Topic
 from steps import GROUP, Choice, Hint, step
+from steps.consuming import consume
 from steps.declaring import create, is_stored, set_group
 from world import MISSING, World
 
@@ -118,7 +119,9 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
 
 @step("redrive", weight=3, after="consume")
 def redrive(world: World, topic: Topic) -> bool:
-    """The first group that has dead letters."""
+    """The first group that has dead letters. A stream's consumers leave none, so a further group rejects some first."""
+    if topic.kind == "stream":
+        consume(world, topic, "shipping", count=3, outcome="reject")
     group = next((each for each in topic.groups if knows(topic, each) and world.dead_letters(topic, each)), "")
     if not group:
         return False
