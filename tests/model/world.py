@@ -183,6 +183,8 @@ class World:
             self.oracle.topics[reading.topic].hold(reading.group, news.numbers(), not self.is_faulty)
 
     def release(self, holder: Holder, outcome: str) -> None:
+        if all(each is not holder for each, _ in self.holders):  # it has ended with another holder's exclusive queue
+            return
         self.holders = [each for each in self.holders if each[0] is not holder]
         holder.reading.outcome = outcome
         with contextlib.suppress(Refused):
