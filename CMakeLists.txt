@@ -55,7 +55,9 @@ find_package(SQLite3 3.35 REQUIRED)
 find_package(pqxx 6.4...<8 REQUIRED)
 
 waybill_precompile_product(std HEADERS ${WAYBILL_STANDARD_HEADERS})
-waybill_precompile_product(caf HEADERS <caf/all.hpp> OWN <actors/context.hpp> LIBRARIES CAF::core)
+waybill_precompile_product(json HEADERS ${WAYBILL_STANDARD_HEADERS} <nlohmann/json.hpp>
+                           OWN <net/admin/json.hpp> <net/client/client.hpp> LIBRARIES nlohmann_json::nlohmann_json)
+waybill_precompile_product(caf HEADERS <caf/all.hpp> OWN <actors/messages/common.hpp> <storage/store.hpp> LIBRARIES CAF::core)
 
 set(WAYBILL_WRITTEN_DIRECTORY ${PROJECT_BINARY_DIR}/written) # by apps/manual, to be installed
 

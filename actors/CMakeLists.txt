@@ -48,18 +48,7 @@ add_library(waybill_rules STATIC
   rules/replication/upgrade.cpp rules/replication/deleted_topics.cpp
   rules/delivery/dispatch_suspects.cpp
   rules/replication/offline_reason.cpp)
-target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_rules waybill_limits)
-
-# AMQP 0-9-1 without I/O: its codec, routing, and what becomes of a message.
-add_library(waybill_amqp_rules STATIC
-  rules/amqp/arguments.cpp rules/amqp/confirm_window.cpp rules/amqp/deaths.cpp rules/amqp/envelope.cpp
-  rules/amqp/field_table.cpp rules/amqp/frames.cpp rules/amqp/matching.cpp rules/amqp/methods.cpp
-  rules/amqp/message_fields.cpp rules/amqp/memory_frames.cpp rules/amqp/memory_queue_state.cpp rules/amqp/name_pattern.cpp
-  rules/amqp/names.cpp rules/amqp/policies.cpp rules/amqp/streams.cpp rules/amqp/properties.cpp rules/amqp/records.cpp
-  rules/amqp/refusal.cpp rules/amqp/topology.cpp)
-target_link_libraries(waybill_amqp_rules PUBLIC waybill_nouns PRIVATE pcre2::pcre2)
-
-add_subdirectory(rules/kafka)
+target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_records waybill_limits)
 
 # A node's replica of the cluster's metadata, and its recovery.
 add_library(waybill_metadata_rules STATIC
@@ -73,7 +62,7 @@ add_library(waybill_shipping STATIC
   rules/backup/backup_notes.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp rules/backup/cut.cpp
   rules/backup/log_serving.cpp rules/backup/replica_builder.cpp rules/backup/restoration.cpp
   rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
-target_link_libraries(waybill_shipping PUBLIC waybill_kafka_rules waybill_rules waybill_storage)
+target_link_libraries(waybill_shipping PUBLIC waybill_kafka_records waybill_rules waybill_storage)
 
 # What the parts of a node leave for whoever looks, and the metrics that are made of it: no CAF, no I/O.
 add_library(waybill_figures STATIC
@@ -85,13 +74,17 @@ target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
 # The text of the coordinator's records, which the command line reads too: no CAF.
 add_library(waybill_records STATIC coordination/cluster_records.cpp coordination/known_topics.cpp
-  access/user_records.cpp metadata/rows.cpp)
+  access/reserved_producers.cpp access/user_records.cpp metadata/rows.cpp)
 target_link_libraries(waybill_records PUBLIC waybill_rules waybill_metadata_rules
-                      PRIVATE waybill_amqp_rules waybill_kafka_rules)
+                      PRIVATE waybill_amqp_records waybill_kafka_records)
 
 # The actors: thin shells around the rules and the store.
 add_library(waybill_actors STATIC
   context.cpp crossing.cpp extension_board.cpp limit_gauge.cpp process_figures.cpp
+  admin/admin_session.cpp admin/audit_calls.cpp admin/audit_views.cpp admin/backup_calls.cpp admin/call_row.cpp
+  admin/cluster_calls.cpp admin/descriptions.cpp admin/exchange.cpp admin/fetch_calls.cpp admin/group_calls.cpp
+  admin/letter_calls.cpp admin/topic_calls.cpp admin/transaction_calls.cpp admin/trash_calls.cpp
+  admin/trash_publisher.cpp admin/trash_views.cpp admin/views.cpp
   figures/stop_survey.cpp
   coordination/embedded_coordinator.cpp
   coordination/record_mirror.cpp coordination/record_write.cpp
@@ -106,8 +99,8 @@ add_library(waybill_actors STATIC
   node/extension_supervisor.cpp node/link_supervisor.cpp node/lost_lists.cpp node/lost_survey.cpp
   node/node_link.cpp node/peer_relay.cpp node/node_supervisor.cpp node/storage_reader.cpp node/storage_writer.cpp
   node/story_reader.cpp node/disk_monitor.cpp node/filling_writer.cpp
-  session/admin_session.cpp session/consumer_session.cpp session/producer_session.cpp
-  session/session_supervisor.cpp session/transaction_calls.cpp
+  session/consumer_session.cpp session/producer_session.cpp
+  session/session_supervisor.cpp
   partition/copy_carrier.cpp partition/courier.cpp partition/delivery_pump.cpp
   partition/partition_leader.cpp partition/partition_supervisor.cpp partition/replica_follower.cpp
   partition/leading/client_lines.cpp partition/leading/figures_teller.cpp
@@ -124,16 +117,15 @@ add_library(waybill_actors STATIC
   partition/supervising/topic_desk.cpp partition/supervising/stored_topics.cpp
   partition/supervising/topic_table.cpp
   partition/supervising/topic_renames.cpp partition/supervising/topic_trash.cpp
-  session/cluster_calls.cpp session/trash_calls.cpp session/trash_publisher.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
-  node/version_keeper.cpp node/backup_service.cpp session/backup_calls.cpp
-  partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp session/edge_survey.cpp
-  session/user_id_check.cpp session/producer_checks.cpp session/fetch_calls.cpp
+  node/version_keeper.cpp node/backup_service.cpp
+  partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp
+  session/user_id_check.cpp session/producer_checks.cpp
   session/kafka_intake.cpp partition_loads.cpp
   node/record_reader.cpp partition/leading/fetch_host.cpp)
-target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping CAF::core
-                      PRIVATE waybill_amqp_rules waybill_kafka_records waybill_tls zookeeper::zookeeper_mt)
+target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping waybill_model CAF::core
+                      PRIVATE waybill_amqp_records waybill_kafka_records waybill_tls zookeeper::zookeeper_mt)
 
 # Users, their logins, and the log of what they do.
 add_library(waybill_access STATIC
@@ -141,18 +133,15 @@ add_library(waybill_access STATIC
 target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)
 
 waybill_units(waybill_rules
-  COLD reports "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|story_trash|[a-z]+_view)[.]"
+  COLD control "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|story_trash|[a-z]+_view)[.]"
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
-  COLD control "/trash_(eviction|reader)[.]"
-  COLD reports "/access/(logins|users)"
-  HOT filter "/filter/"
-  HOT delivery "/delivery/"
-  HOT replication "/(links|replication)/"
-  HOT serving "/(access|books|serving)/|/books_marks")
-waybill_units(waybill_amqp_rules HOT all .)
+  COLD control "/trash_(eviction|reader)[.]|/access/(logins|users)"
+  HOT delivery "/(delivery|filter)/"
+  HOT serving "/serving/"
+  HOT replication .)
 waybill_units(waybill_metadata_rules HOT all .)
-waybill_units(waybill_records)
+waybill_units(waybill_records HOT producers "/reserved_")
 waybill_units(waybill_shipping)
 waybill_units(waybill_figures
   HOT counters "/(edge_counters|figures_board|leader_tally|partition_figures|publish_times)[.]")
@@ -160,14 +149,10 @@ waybill_units(waybill_actors PRECOMPILED caf
   HOT leader "^partition/partition_leader"
   HOT leading "^(context|extension_board|limit_gauge|partition/delivery_pump)"
   HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines)|transaction_alarms)[.]"
-  HOT sessions "^session/((consumer|producer)_session|producer_checks|transaction_calls)"
-  HOT storage "^node/storage_|^partition/replica_follower"
+  HOT sessions "^session/((consumer|producer)_session|producer_checks)|^node/storage_|^partition/replica_follower"
   HOT links "^crossing|^links/(far_actors|link)|^node/(node_link|peer_relay)"
-  COLD coordination "^coordination/"
-  COLD metadata "^metadata/"
-  COLD topics "^partition/supervising/(adoption|move|topic)_"
+  COLD admin "^admin/|^session/session_supervisor"
   COLD supervisor "^partition/(partition_supervisor|supervising/)"
-  COLD figures "^figures/"
-  COLD admin "^session/"
-  COLD node "^node/")
+  COLD partitions "^(figures|partition)/"
+  COLD node .)
 waybill_units(waybill_access PRECOMPILED caf)

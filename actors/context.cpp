@@ -2,11 +2,14 @@
 #include "actors/context.hpp"
 
 #include "actors/backlog_board.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/peer_board.hpp"
+#include "storage/model/older_peers.hpp"
 
 namespace waybill {
 
 std::shared_ptr<backlog_board> make_backlog_board() { return std::make_shared<backlog_board>(); }
+std::shared_ptr<figures_board> make_figures_board() { return std::make_shared<figures_board>(); }
 std::shared_ptr<peer_board> make_peer_board() { return std::make_shared<peer_board>(); }
 
 node_record with_versions(node_record record, const node_context& node) {
@@ -33,17 +36,32 @@ void tell_event(caf::local_actor& self, alarm_report report) {
   raise_alarm(self, {std::move(report.name), std::move(report.subject), report.level, {}, false});
 }
 
-caf::error to_error(const failure& why) { return caf::make_error(why.code, why.detail); }
+caf::error to_error(const failure& why) {
+  const auto usual = defaults_of(why.code);
+  if (why.effect == usual.effect && why.remedy == usual.remedy)
+    return caf::make_error(why.code, why.detail);
+  return caf::make_error(why.code, why.detail, static_cast<std::uint32_t>(why.effect),
+                         static_cast<std::uint32_t>(why.remedy));
+}
+
+namespace {
+
+failure failure_in(ec code, const caf::message& context) {
+  if (context.match_elements<std::string>())
+    return from_older_peer(code, context.get_as<std::string>(0));
+  if (!context.match_elements<std::string, std::uint32_t, std::uint32_t>())
+    return {code, {}};
+  const auto effect = context.get_as<std::uint32_t>(1), remedy = context.get_as<std::uint32_t>(2);
+  return from_peer(code, context.get_as<std::string>(0), {effect, remedy});
+}
+
+} // namespace
 
 failure to_failure(const caf::error& why) {
   if (!why) // an actor that ended well: asking CAF more would read a null pointer
     return {ec::none, {}};
-  if (why.category() == caf::atom("waybill")) {
-    failure result{static_cast<ec>(why.code()), {}};
-    if (why.context().match_elements<std::string>())
-      result.detail = why.context().get_as<std::string>(0);
-    return result;
-  }
+  if (why.category() == caf::atom("waybill"))
+    return failure_in(static_cast<ec>(why.code()), why.context());
   if (why == caf::sec::request_timeout)
     return {ec::timed_out, "a component of the node did not respond in time; the request may have "
                            "taken effect: try again"};

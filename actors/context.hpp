@@ -3,10 +3,8 @@
 #pragma once
 
 #include "actors/extension_board.hpp"
-#include "actors/figures/figures_board.hpp"
 #include "actors/messages.hpp"
 #include "actors/partition_bell.hpp"
-#include "actors/rules/alarms/near_limit.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "config/limits.hpp"
 #include "storage/model/entry_cache.hpp"
@@ -47,6 +45,8 @@ class peer_board;
 [[nodiscard]] std::shared_ptr<peer_board> make_peer_board();
 class backlog_board;
 [[nodiscard]] std::shared_ptr<backlog_board> make_backlog_board();
+class figures_board;
+[[nodiscard]] std::shared_ptr<figures_board> make_figures_board();
 class partition_loads;
 [[nodiscard]] std::shared_ptr<partition_loads> make_partition_loads();
 
@@ -79,7 +79,7 @@ struct node_context {
   const std::shared_ptr<backlog_board> backlogs = make_backlog_board();
   const std::shared_ptr<partition_loads> loads = make_partition_loads();
   /// The figures that the parts of the node report. May be replaced only before the actors start.
-  std::shared_ptr<figures_board> figures = std::make_shared<figures_board>();
+  std::shared_ptr<figures_board> figures = make_figures_board();
   /// Bytes of entries that wait for the disk: counted by the leader that hands them to the storage
   /// writer, taken off by the writer. Leaders refuse beyond `pending_bytes_max`.
   std::atomic<std::uint64_t> pending_bytes{0};

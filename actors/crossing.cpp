@@ -6,6 +6,7 @@
 #include "actors/messages.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "actors/tie_members.hpp"
+#include "storage/model/older_peers.hpp"
 
 #include <memory>
 #include <optional>
@@ -34,9 +35,7 @@ using crossing_ids =
     caf::detail::il_range<caf::id_block::waybill::begin, caf::id_block::waybill::end>::type;
 static_assert(none_is_local(crossing_ids{}), "CAF would send a message without its contents");
 
-/// The valid numbers of each enumeration. An unknown error code comes from a newer node, and is
-/// handed on.
-constexpr bool is_known(ec) { return true; }
+/// The valid numbers of each enumeration.
 constexpr bool is_known(replica_answer::kind x) { return x <= replica_answer::kind::refused; }
 constexpr bool is_known(install_piece::kind x) { return x <= install_piece::kind::finish; }
 constexpr bool is_known(close_verdict x) { return x <= close_verdict::in_use; }
@@ -148,27 +147,68 @@ caf::error read_shared(caf::deserializer& from, std::shared_ptr<const T>& x) {
   return why;
 }
 
-template <class Inspector, class Members, std::size_t... At>
-caf::error members_at(Inspector& f, const Members& all, std::index_sequence<At...>) {
-  return f(as_crossing(std::get<At>(all))...);
+template <class Inspector>
+std::uint32_t version_of(const Inspector& f) {
+  const auto* link = dynamic_cast<const versioned_stream*>(&f);
+  return link != nullptr ? link->link_version : newest_cluster_version;
 }
+
+/// Writes or reads members until it has had `left` of them, or an error. It is compiled once for
+/// each type of member, and not for each struct.
+template <class Inspector>
+struct member_cursor {
+  Inspector& f;
+  std::size_t left;
+  caf::error why{};
+
+  template <class T>
+  [[gnu::noinline]] void next(T& x) {
+    if (left == 0)
+      return;
+    why = f(as_crossing(x));
+    left = why ? 0 : left - 1;
+  }
+};
 
 template <std::size_t Count, std::size_t Version9Count = Count, std::size_t Version10Count = Count,
           class Inspector, class T>
 caf::error each_member(Inspector& f, T& x) {
   static_assert(Version9Count <= Version10Count && Version10Count <= Count);
-  const auto all = tie_members<Count>(x);
-  if constexpr (Version9Count < Count) {
-    const auto* link = dynamic_cast<const versioned_stream*>(&f);
-    if (link && link->link_version < cluster_version_0_2)
-      return members_at(f, all, std::make_index_sequence<Version9Count>{});
-    if (link && link->link_version < cluster_version_0_3)
-      return members_at(f, all, std::make_index_sequence<Version10Count>{});
-  }
-  return members_at(f, all, std::make_index_sequence<Count>{});
+  member_cursor<Inspector> cursor{f, Count};
+  if constexpr (Version9Count < Count)
+    if (const auto version = version_of(f); version < cluster_version_0_3)
+      cursor.left = version < cluster_version_0_2 ? Version9Count : Version10Count;
+  with_members<Count>(x, [&cursor](auto&... all) { (cursor.next(all), ...); });
+  return std::move(cursor.why);
 }
 
 } // namespace
+
+// Nearly every failure that crosses is `none`, inside a request or an outcome. So that one has no
+// effect and no remedy. An unknown code comes from a newer node, and is handed on.
+
+caf::error inspect(caf::serializer& to, failure& x) {
+  auto code = static_cast<std::uint8_t>(x.code), effect = static_cast<std::uint8_t>(x.effect),
+       remedy = static_cast<std::uint8_t>(x.remedy);
+  if (auto why = to(code, x.detail);
+      why || x.code == ec::none || version_of(to) < cluster_version_0_3)
+    return why;
+  return to(effect, remedy);
+}
+
+caf::error inspect(caf::deserializer& from, failure& x) {
+  std::uint8_t code = 0, effect = 0, remedy = 0;
+  std::string detail;
+  if (auto why = from(code, detail))
+    return why;
+  if (ec{code} == ec::none || version_of(from) < cluster_version_0_3) {
+    x = from_older_peer(ec{code}, std::move(detail));
+    return caf::none;
+  }
+  auto why = from(effect, remedy);
+  x = from_peer(ec{code}, std::move(detail), {effect, remedy});
+  return why;
+}
 
 #define WAYBILL_DEFINE(type, ...)                                                                  \
   caf::error inspect(caf::serializer& to, type& x) { return each_member<__VA_ARGS__>(to, x); }     \

@@ -15,7 +15,6 @@
 #include <caf/all.hpp>
 
 #define WAYBILL_CROSSING_STRUCTS(X)                                                                \
-  X(failure, 2)                                                                                    \
   /* replication, and what nodes say to each other */                                              \
   X(replica_name, 2)                                                                               \
   X(replication, 6)                                                                                \
@@ -121,6 +120,7 @@ namespace waybill {
 #define WAYBILL_DECLARE(type, ...)                                                                 \
   caf::error inspect(caf::serializer& to, type& x);                                                \
   caf::error inspect(caf::deserializer& from, type& x);
+WAYBILL_DECLARE(failure)
 WAYBILL_CROSSING_STRUCTS(WAYBILL_DECLARE)
 WAYBILL_CROSSING_POINTERS(WAYBILL_DECLARE)
 #undef WAYBILL_DECLARE

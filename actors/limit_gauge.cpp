@@ -1,6 +1,7 @@
 // Raises and clears standing alarms, and words `limit-near`.
 #include "actors/limit_gauge.hpp"
 
+#include "actors/context.hpp"
 #include "storage/model/assert.hpp"
 
 namespace waybill {

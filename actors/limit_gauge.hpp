@@ -2,12 +2,17 @@
 // it. Also the gauge that raises `limit-near` while a quantity is near its limit.
 #pragma once
 
-#include "actors/context.hpp"
+#include "actors/rules/alarms/alarms.hpp"
 #include "actors/rules/alarms/near_limit.hpp"
 
 #include <functional>
 #include <string>
 #include <string_view>
+
+namespace caf {
+class actor_system;
+class local_actor;
+} // namespace caf
 
 namespace waybill {
 

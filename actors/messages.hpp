@@ -6,8 +6,8 @@
 // a dead actor answers nothing. Rare questions use CAF's request with a time-out.
 #pragma once
 
-#include "actors/messages/client_calls.hpp"
 #include "actors/messages/node.hpp"
+#include "actors/messages/topics.hpp"
 
 // After the types above, whose crossing it declares.
 #include "actors/crossing.hpp"
@@ -105,8 +105,7 @@ WAYBILL_LOCAL_MESSAGE(waybill::retention_settings)
 WAYBILL_LOCAL_MESSAGE(waybill::topic_update)
 WAYBILL_LOCAL_MESSAGE(waybill::topic_ptr)
 WAYBILL_LOCAL_MESSAGE(waybill::topic_list)
-WAYBILL_LOCAL_MESSAGE(waybill::admin_call)
-WAYBILL_LOCAL_MESSAGE(waybill::port_ptr)
+WAYBILL_LOCAL_MESSAGE(waybill::session_port_ptr)
 WAYBILL_LOCAL_MESSAGE(waybill::open_producer_call)
 WAYBILL_LOCAL_MESSAGE(waybill::subscribe_call)
 WAYBILL_LOCAL_MESSAGE(waybill::follower_write)

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "config/limits.hpp"
+#include "storage/model/backoff.hpp"
 
-#include <algorithm>
 #include <deque>
 
 namespace waybill {
@@ -20,10 +20,11 @@ public:
   }
   /// How long to wait before the next start: the first at once, then longer each time.
   [[nodiscard]] milliseconds delay() const {
-    if (failures_.size() <= 1)
-      return milliseconds{0};
-    const auto doublings = std::min<std::size_t>(failures_.size() - 2, 6);
-    return milliseconds{50} * (1 << doublings);
+    constexpr backoff delays{milliseconds{50}, milliseconds{3'200}};
+    milliseconds next{0};
+    for (std::size_t i = 1; i < failures_.size(); ++i)
+      next = delays.after(next);
+    return next;
   }
 
 private:

@@ -77,9 +77,8 @@ private:
 
 /// Whether a leader's refusal concerns only its partition, at this moment. Other refusals concern
 /// the whole session or topic.
-[[nodiscard]] inline bool is_of_one_partition(ec code) {
-  return code == ec::not_leader || code == ec::partition_offline || code == ec::stopping ||
-         code == ec::timed_out;
+[[nodiscard]] inline bool is_of_one_partition(const failure& why) {
+  return why.remedy == failure_remedy::find_leader || why.code == ec::timed_out;
 }
 
 /// How long a session waits before it looks a lost leader up again.

@@ -60,10 +60,31 @@ enum ErrorCode {
   queueFull @36;      # a group has reached its length limit
 }
 
+enum Effect {
+  # What a failed call has done. An earlier attempt at the same call may have done more.
+  unstated @0;        # the node is older than 0.3.0: docs/errors.md has each code's default
+  unknown @1;         # it may have taken effect, in whole or in part, or may still do so
+  notApplied @2;      # it has changed nothing, and never will
+}
+
+enum Remedy {
+  # What the caller should do next.
+  unstated @0;        # as for `Effect`
+  giveUp @1;          # the same call would fail again
+  retry @2;           # after a pause, a limited number of times
+  wait @3;            # others have to make room: retry for as long as the call is of use
+  findLeader @4;      # look the partition's leader up, and retry there
+  reconnect @5;       # retry at another node
+  reopen @6;          # open the producer again, and continue after the last batch that it reports
+  split @7;           # send fewer messages at a time
+}
+
 struct Error {
   code @0 :ErrorCode;
   retry @1 :Bool;     # whether the same call, later, may succeed
   detail @2 :Text;    # one sentence for people: what is wrong, where, what to do
+  effect @3 :Effect;
+  remedy @4 :Remedy;
 }
 
 struct Done {

@@ -2,6 +2,7 @@
 #include "net/wire_codec.hpp"
 
 #include "net/wire_layout.hpp"
+#include "storage/model/older_peers.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -348,16 +349,23 @@ failure read_error(Error::Reader from) {
   const auto number = static_cast<std::uint16_t>(from.getCode());
   const bool is_known = number > 0 && number <= static_cast<std::uint16_t>(ec::queue_full);
   const auto code = is_known ? static_cast<ec>(number) : ec::internal;
-  const auto detail = value_reader{.text_max = text_bytes_max}.cut(from.getDetail());
+  std::string detail{value_reader{.text_max = text_bytes_max}.cut(from.getDetail())};
   if (detail.empty())
-    return {code, "the node returned '" + std::string{to_string(code)} + "' without details"};
-  return {code, std::string{detail}};
+    detail = "the node returned '" + std::string{to_string(code)} + "' without details";
+  if (from.getEffect() == Effect::UNSTATED)
+    return from_older_peer(code, std::move(detail));
+  // The schema counts both from 1.
+  return from_peer(code, std::move(detail),
+                   {static_cast<std::uint32_t>(from.getEffect()) - 1,
+                    static_cast<std::uint32_t>(from.getRemedy()) - 1});
 }
 
 void write_error(Error::Builder to, const failure& from) {
   to.setCode(static_cast<ErrorCode>(from.code));
   to.setRetry(retry_can_help(from.code));
   to.setDetail(text_at(&from.detail));
+  to.setEffect(static_cast<Effect>(static_cast<std::uint16_t>(from.effect) + 1));
+  to.setRemedy(static_cast<Remedy>(static_cast<std::uint16_t>(from.remedy) + 1));
 }
 
 capnp::InterfaceSchema::Method method_of(const model::call_info& call) {

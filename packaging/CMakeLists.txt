@@ -45,7 +45,7 @@ set(client_libraries waybill_client waybill_tls waybill_wire waybill_model waybi
 set(node_libraries waybill_node waybill_api waybill_openapi waybill_admin waybill_http waybill_amqp waybill_amqp_rules waybill_rpc
                    waybill_frontend waybill_loop waybill_service waybill_access waybill_actors
                    waybill_figures waybill_records waybill_metadata_rules waybill_shipping waybill_kafka waybill_kafka_rules waybill_kafka_records
-                   waybill_rules waybill_storage waybill_node_config waybill_config waybill_limits)
+                   waybill_amqp_records waybill_rules waybill_storage waybill_node_config waybill_config waybill_limits)
 set(ends_libraries waybill_ends waybill_relay_rules)
 set(sqlite_libraries waybill_sqlite)
 set(postgresql_libraries waybill_postgresql)

@@ -7,6 +7,27 @@
 set(waybill_ends_headers net/ends/inbox.hpp net/ends/outbox.hpp net/ends/outbox_admin.hpp
                          net/ends/put.hpp net/ends/tables.hpp)
 
+# What a header included in a release, and the product no longer needs there: HEADER=INCLUDED. Only the
+# copies that others get include these, at their end.
+set(waybill_released_includes
+    actors/context.hpp=actors/figures/figures_board.hpp
+    actors/context.hpp=actors/rules/alarms/near_limit.hpp
+    actors/messages/common.hpp=actors/rules/alarms/alarm_book.hpp
+    actors/messages/replicas.hpp=actors/rules/replication/election.hpp
+    actors/messages.hpp=actors/messages/client_calls.hpp
+    actors/messages/leader.hpp=actors/rules/delivery/delivery.hpp)
+
+# waybill_read_public_header(RESULT SOURCE_DIRECTORY HEADER): its text, with those includes.
+function(waybill_read_public_header result source_directory header)
+  file(READ "${source_directory}/${header}" text)
+  foreach(pair IN LISTS waybill_released_includes)
+    if(pair MATCHES "^${header}=(.+)")
+      string(APPEND text "\n#include \"${CMAKE_MATCH_1}\"\n")
+    endif()
+  endforeach()
+  set(${result} "${text}" PARENT_SCOPE)
+endfunction()
+
 # waybill_public_headers(RESULT SOURCE_DIRECTORY HEADER…): these and all that they lead to.
 function(waybill_public_headers result source_directory)
   set(wanted ${ARGN})
@@ -17,7 +38,8 @@ function(waybill_public_headers result source_directory)
       continue()
     endif()
     list(APPEND found ${header})
-    file(STRINGS "${source_directory}/${header}" includes REGEX "^#include \"")
+    waybill_read_public_header(text "${source_directory}" ${header})
+    string(REGEX MATCHALL "#include \"[^\"]+\"" includes "${text}")
     foreach(include ${includes})
       string(REGEX REPLACE "#include \"([^\"]+)\".*" "\\1" include ${include})
       list(APPEND wanted ${include})
@@ -29,7 +51,7 @@ endfunction()
 # waybill_write_public_header(SOURCE_DIRECTORY HEADER PLACE): unless PLACE has it already, so that
 # nothing is compiled anew for it.
 function(waybill_write_public_header source_directory header place)
-  file(READ "${source_directory}/${header}" text)
+  waybill_read_public_header(text "${source_directory}" ${header})
   get_filename_component(folder ${header} DIRECTORY)
   string(REGEX REPLACE "[^/]+" ".." to_root ${folder})
   string(REGEX REPLACE "#include \"" "#include \"${to_root}/" text "${text}")

@@ -9,21 +9,29 @@ add_library(waybill_nouns STATIC
   model/records_codec.cpp model/transfer_codec.cpp model/history_codec.cpp model/batch_codec.cpp
   model/compression.cpp model/entry_cache.cpp model/plain_batches.cpp model/text_encoding.cpp
   model/bytes.cpp model/origin.cpp model/encodings.cpp model/transaction_codec.cpp
-  model/kafka_header.cpp model/trash_codec.cpp)
+  model/kafka_header.cpp model/trash_codec.cpp model/older_peers.cpp model/common_templates.cpp)
 target_link_libraries(waybill_nouns PUBLIC waybill_options
                       PRIVATE waybill_format xxhash::xxhash zstd::libzstd_shared)
-waybill_units(waybill_nouns HOT all .)
+waybill_units(waybill_nouns HOT templates common_templates HOT all .)
 
 if(NOT WAYBILL_NODE)
   return()
 endif()
 
-# Kafka's record batches.
+# What is stored of AMQP: the properties of messages, and the records of definitions with their arguments.
+add_library(waybill_amqp_records STATIC
+  amqp/arguments.cpp amqp/field_table.cpp amqp/message_fields.cpp amqp/name_pattern.cpp amqp/names.cpp amqp/policies.cpp
+  amqp/properties.cpp amqp/records.cpp amqp/refusal.cpp amqp/streams.cpp)
+target_link_libraries(waybill_amqp_records PUBLIC waybill_nouns PRIVATE pcre2::pcre2)
+waybill_units(waybill_amqp_records HOT messages "/(field_table|message_fields|names|properties|streams)[.]")
+
+# What is stored of Kafka's protocol: record batches, and the records of brokers and groups.
 add_library(waybill_kafka_records STATIC
-  kafka/batch_header.cpp kafka/codecs.cpp kafka/conversion.cpp kafka/crc32c.cpp kafka/encoding.cpp)
+  kafka/batch_header.cpp kafka/broker_table.cpp kafka/codecs.cpp kafka/conversion.cpp kafka/crc32c.cpp kafka/encoding.cpp
+  kafka/group_state.cpp kafka/wire.cpp)
 target_link_libraries(waybill_kafka_records PUBLIC waybill_nouns
-                      PRIVATE waybill_format lz4::lz4 Snappy::snappy ZLIB::ZLIB zstd::libzstd_shared)
-waybill_units(waybill_kafka_records HOT all .)
+                      PRIVATE waybill_amqp_records waybill_format lz4::lz4 Snappy::snappy ZLIB::ZLIB zstd::libzstd_shared)
+waybill_units(waybill_kafka_records COLD rest "/(broker_table|group_state)[.]" HOT all .)
 
 # All that touches the data directory.
 add_library(waybill_storage STATIC commit.cpp checkpoint_codec.cpp data_directory.cpp

@@ -4,6 +4,7 @@
 
 #include "actors/access/scram.hpp"
 #include "actors/access/user_records.hpp"
+#include "actors/context.hpp"
 #include "actors/metadata/metadata_client.hpp"
 #include "actors/metadata/rows.hpp"
 #include "storage/job_queue.hpp"

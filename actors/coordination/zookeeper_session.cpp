@@ -118,7 +118,7 @@ void zookeeper_session::impl::begin(then what, Ask ask) {
 }
 
 template <class Call>
-static void answer_to(impl_call data, zookeeper_answer what) {
+static void complete_call(impl_call data, zookeeper_answer what) {
   const auto& asked = *static_cast<const Call*>(data);
   asked.home->answer(asked.number, std::move(what));
 }
@@ -166,7 +166,7 @@ void zookeeper_session::access_to(const std::string& path, then what) {
           for (int i = 0; code == ZOK && found && i < found->count; ++i)
             made.is_open = made.is_open || std::strcmp(found->data[i].id.scheme, "world") == 0;
           made.has_children = code == ZOK && about && about->numChildren > 0;
-          answer_to<impl::call>(data, std::move(made));
+          complete_call<impl::call>(data, std::move(made));
         },
         mine);
   });
@@ -176,7 +176,7 @@ void zookeeper_session::close_node(const std::string& path, then what) {
   impl_->begin(std::move(what), [&](impl_call mine) {
     return zoo_aset_acl(
         impl_->handle, path.c_str(), -1, &ZOO_CREATOR_ALL_ACL, // -1: whichever version
-        [](int code, impl_call data) { answer_to<impl::call>(data, to_answer(code)); }, mine);
+        [](int code, impl_call data) { complete_call<impl::call>(data, to_answer(code)); }, mine);
   });
 }
 
@@ -190,7 +190,7 @@ void zookeeper_session::get(const std::string& path, watch how, then what) {
           auto made = to_answer(code, about);
           if (code == ZOK && bytes > 0)
             made.node.value.assign(value, static_cast<std::size_t>(bytes));
-          answer_to<impl::call>(data, std::move(made));
+          complete_call<impl::call>(data, std::move(made));
         },
         mine);
   });
@@ -204,7 +204,7 @@ void zookeeper_session::names(const std::string& path, watch how, then what) {
           auto made = to_answer(code);
           if (code == ZOK && found)
             made.names.assign(found->data, found->data + found->count);
-          answer_to<impl::call>(data, std::move(made));
+          complete_call<impl::call>(data, std::move(made));
         },
         mine);
   });
@@ -215,7 +215,7 @@ void zookeeper_session::exists(const std::string& path, then what) {
     return zoo_aexists(
         impl_->handle, path.c_str(), 1,
         [](int code, const Stat* about, impl_call data) {
-          answer_to<impl::call>(data, to_answer(code, about));
+          complete_call<impl::call>(data, to_answer(code, about));
         },
         mine);
   });
@@ -228,7 +228,7 @@ void zookeeper_session::create(const std::string& path, const std::string& value
         impl_->handle, path.c_str(), value.data(), static_cast<int>(value.size()), impl_->access,
         how == lifetime::session ? ZOO_EPHEMERAL : ZOO_PERSISTENT,
         [](int code, const char*, const Stat* about, impl_call data) {
-          answer_to<impl::call>(data, to_answer(code, about));
+          complete_call<impl::call>(data, to_answer(code, about));
         },
         mine);
   });
@@ -241,7 +241,7 @@ void zookeeper_session::set(const std::string& path, const std::string& value,
         impl_->handle, path.c_str(), value.data(), static_cast<int>(value.size()),
         static_cast<int>(version) - 1,
         [](int code, const Stat* about, impl_call data) {
-          answer_to<impl::call>(data, to_answer(code, about));
+          complete_call<impl::call>(data, to_answer(code, about));
         },
         mine);
   });
@@ -279,7 +279,7 @@ void zookeeper_session::set_together(std::vector<change> changes, std::function<
   impl_->begin(std::move(answered), [&](impl_call mine) {
     return zoo_amulti(
         impl_->handle, static_cast<int>(count), steps.data(), all->results.data(),
-        [](int code, impl_call data) { answer_to<impl::call>(data, to_answer(code)); }, mine);
+        [](int code, impl_call data) { complete_call<impl::call>(data, to_answer(code)); }, mine);
   });
 }
 
@@ -287,7 +287,7 @@ void zookeeper_session::remove(const std::string& path, std::uint64_t version, t
   impl_->begin(std::move(what), [&](impl_call mine) {
     return zoo_adelete(
         impl_->handle, path.c_str(), static_cast<int>(version) - 1, // -1: any
-        [](int code, impl_call data) { answer_to<impl::call>(data, to_answer(code)); }, mine);
+        [](int code, impl_call data) { complete_call<impl::call>(data, to_answer(code)); }, mine);
   });
 }
 
@@ -297,7 +297,7 @@ void zookeeper_session::catch_up() {
                  return zoo_async(
                      impl_->handle, "/",
                      [](int code, const char*, impl_call data) {
-                       answer_to<impl::call>(data, to_answer(code));
+                       complete_call<impl::call>(data, to_answer(code));
                      },
                      mine);
                });

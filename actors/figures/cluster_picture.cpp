@@ -2,6 +2,7 @@
 #include "actors/figures/cluster_picture.hpp"
 
 #include "actors/figures/summary_table.hpp"
+#include "actors/rules/alarms/alarm_book.hpp"
 
 #include <algorithm>
 

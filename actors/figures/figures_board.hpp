@@ -96,24 +96,6 @@ struct board_view {
   trash_metrics trash;
 };
 
-/// Adds one to a counter for as long as this object lives.
-class counted_one {
-public:
-  explicit counted_one(std::atomic<std::uint64_t>& among) noexcept : among_{&among} { ++among; }
-  counted_one(counted_one&& other) noexcept : among_{std::exchange(other.among_, nullptr)} {}
-  counted_one& operator=(counted_one&& other) noexcept {
-    std::swap(among_, other.among_);
-    return *this;
-  }
-  ~counted_one() {
-    if (among_)
-      --*among_;
-  }
-
-private:
-  std::atomic<std::uint64_t>* among_;
-};
-
 /// Any thread; no call waits for another actor.
 class figures_board {
 public:

@@ -3,6 +3,7 @@
 
 #include "actors/figures/amqp_metrics.hpp"
 #include "actors/figures/edge_counters.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/figures/kafka_metrics.hpp"
 #include "actors/figures/topic_sums.hpp"
 #include "storage/model/memory_pool.hpp"

@@ -1,6 +1,7 @@
 // Writes the flow, replicas and backlog of each partition as metrics.
 #include "actors/figures/partitions_page.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/figures/topic_sums.hpp"
 
 namespace waybill {

@@ -4,7 +4,7 @@
 
 #include "actors/figures/client_info.hpp"
 #include "actors/figures/partition_figures.hpp"
-#include "actors/rules/alarms/alarm_book.hpp"
+#include "actors/rules/alarms/alarms.hpp"
 #include "actors/rules/books/ledger.hpp"
 #include "actors/rules/serving/partition_view.hpp"
 #include "storage/model/edge_counts.hpp"

@@ -8,6 +8,7 @@
 #include "actors/rules/links/link_lanes.hpp"
 #include "actors/rules/links/link_silence.hpp"
 #include "config/lent_thread.hpp"
+#include "storage/model/error.hpp"
 
 #include <atomic>
 #include <future>

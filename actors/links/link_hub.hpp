@@ -8,7 +8,9 @@
 #include "actors/links/link_terms.hpp"
 #include "actors/rules/links/link_greeting.hpp"
 #include "config/link_limits.hpp"
+#include "storage/model/error.hpp"
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -23,7 +25,8 @@ struct link_hub_options {
   std::string node{}, cluster{}; ///< `node.id`, `coordinator.root`
   std::uint64_t process = 0;
   link_limits bounds{};
-  milliseconds patience{2'000}; ///< after so long without a byte the other node counts as silent
+  std::chrono::milliseconds patience{
+      2'000};                   ///< after so long without a byte the other node counts as silent
   caf::strong_actor_ptr door{}; ///< the actor that other nodes may ask first
   std::set<std::string> interface {}; ///< its messages, as CAF names them
   std::shared_ptr<const incoming_types> types{};

@@ -49,7 +49,8 @@ std::shared_ptr<const incoming_types> types_between_nodes(caf::actor_system& sys
   all.add(static_cast<publisher_actor*>(nullptr));
   all.add(static_cast<receiver_actor*>(nullptr));
   all.add_type<caf::atom_value>();
-  all.add_type<caf::error>(); // an answer, too
+  all.add_type<caf::error>();    // an answer, too
+  all.add_type<std::uint32_t>(); // its effect and remedy
   return std::make_shared<const incoming_types>(std::move(all.names));
 }
 

@@ -1,8 +1,9 @@
-// What crosses between a client's connection and its sessions: calls, answers, and the interfaces
-// of the sessions.
+// Released types that the node does not use, for programs that were written against 0.1.0 or 0.2.0.
+// The installed actors/messages.hpp includes this, and no source of the product does.
+// Source: docs/upgrading.md.
 #pragma once
 
-#include "actors/messages/topics.hpp"
+#include "actors/messages.hpp"
 #include "actors/process_figures.hpp"
 #include "actors/rules/alarms/told_alarms.hpp"
 #include "storage/model/edge_counts.hpp"
@@ -18,42 +19,6 @@
 
 namespace waybill {
 
-using call_id = tagged<struct call_tag>; ///< one call on one connection; its maker's number
-using subscription_id = tagged<struct subscription_tag>; ///< one subscription on one connection
-
-/// PRODUCER SESSION: one open producer of one client.
-using producer_session_actor = publisher_actor::extend<
-    // From the connection. `call`, partition, number, previous, the batch.
-    caf::reacts_to<atom::publish, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
-    // Likewise, but no consumer gets a message of the batch before its transaction is committed.
-    caf::reacts_to<atom::prepare, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
-    caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
-    caf::reacts_to<atom::tick>,
-    // From itself, while batches of a Kafka client wait for room.
-    caf::reacts_to<atom::publish>>;
-
-/// CONSUMER SESSION: one subscription of one client.
-using consumer_session_actor = receiver_actor::extend<
-    // From the connection: partition, and what to do; `question` is unused here.
-    caf::reacts_to<atom::settle, call_id, std::uint32_t, settle_request>,
-    caf::reacts_to<atom::credit, call_id, std::uint32_t, std::uint64_t>,
-    // No further message comes until the next `credit`; answered when every leader knows.
-    caf::reacts_to<atom::pause, call_id>,
-    // One message of any partition, whatever the credit; answered `taken_message`.
-    caf::reacts_to<atom::take, call_id>, caf::reacts_to<atom::close, call_id>,
-    caf::reacts_to<atom::vanished>, caf::reacts_to<atom::tick>>;
-
-struct topic_details {
-  std::string name;
-  topic_id id;
-  wall_time created{};
-  retention_settings retention;
-  durability confirms = durability::replicated;
-  std::vector<partition_view> partitions;
-  std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
-  kafka_topic_options kafka{};
-  std::string former_name{}; ///< not empty: it is deleted, and in the trash
-};
 struct group_details {
   std::string name;
   group_policy policy;
@@ -62,12 +27,6 @@ struct group_details {
     group_view view;
   };
   std::vector<part> partitions;
-};
-struct letters_page {
-  letter_list letters;
-  message_offset next;
-  bool more = false;
-  transfers_ptr transfers{}; ///< none: not known, nobody leads the partition
 };
 using findings = std::vector<finding>; ///< by partition
 /// What the node's process has used since it started, and what its store has done.
@@ -307,14 +266,6 @@ struct delete_records_call {
   std::optional<message_offset> before{}; ///< none: the high watermark
   discard_options discard{};
 };
-struct fetched_partition {
-  failure why{ec::none, {}};
-  bool is_out_of_range = false;
-  std::int64_t log_start = -1, high_watermark = -1; ///< -1: not known
-  std::vector<shared_bytes> batches{};              ///< in Kafka's format
-  std::uint64_t records = 0;
-  std::shared_ptr<void> memory{}; ///< counts the batches: keep it until they are written
-};
 /// Waits until there are `bytes_min` or a partition has failed, for `wait` at most. The session
 /// applies the limits `kafka.fetch-*`. A session has one fetch at a time.
 struct fetch_call {
@@ -430,70 +381,58 @@ using client_answer = std::variant<
     shared_bytes, std::vector<backup_status>, decide_result, undecided_list, topic_list,
     offset_result, found_offset, std::vector<fetched_partition>, trash_view, restored_part>;
 
-/// A client's connection, as sessions see it. Implemented in net/rpc; every call from any thread;
-/// none blocks; after the connection is gone they do nothing.
-class client_port {
+/// A connection as a released program implements it. Producers and subscriptions work through it.
+/// Its admin session refuses every call: use the client library for those.
+class client_port : public session_port {
 public:
-  virtual ~client_port() = default;
-  /// Exactly one answer to each call.
   virtual void answer(call_id call, client_answer what) = 0;
-  virtual void deliver(subscription_id to, chunks what) = 0;
-  /// The consumer is done with these, whatever is still on its way to it. Before the answer to the
-  /// call that said so: who has that never sees them again.
-  virtual void settled(subscription_id to, std::uint32_t partition,
-                       std::vector<offset_range> messages) = 0;
-  /// What was delivered of this partition, and not settled, is leased no longer.
-  virtual void leases_ended(subscription_id to, std::uint32_t partition) = 0;
-  /// The subscription, open already, has had to create its group in this partition too.
-  virtual void group_created(subscription_id /*to*/, std::uint32_t /*partition*/) {}
-  /// The session behind a producer, a subscription or the login itself has failed or was ended: all
-  /// of its calls that wait are answered with this, and so are later ones.
-  virtual void session_ended(caf::actor_addr session, failure why) = 0;
+
+  void respond(call_id call, session_answer what) final {
+    std::visit(
+        [this, call]<class Answer>(Answer& each) {
+          if constexpr (std::is_constructible_v<client_answer, Answer>)
+            answer(call, std::move(each));
+        },
+        what);
+  }
+
+  void opened(call_id call, caf::actor session, session_answer what) final {
+    if (const auto* const joined = std::get_if<subscription_info>(&what))
+      return answer(call,
+                    subscribed{caf::actor_cast<consumer_session_actor>(session), joined->lease,
+                               joined->partitions, joined->topic, joined->created});
+    const auto* const producer = std::get_if<producer_info>(&what);
+    if (producer == nullptr)
+      return answer(call, logged_in{session->home_system().spawn(refuse_calls, session)});
+    opened_producer made{caf::actor_cast<producer_session_actor>(session),
+                         {},
+                         producer->topic,
+                         producer->partitioner};
+    for (const auto& each : producer->partitions)
+      made.partitions.push_back({each.last, each.why, each.since});
+    answer(call, std::move(made));
+  }
+
+private:
+  static admin_session_actor::behavior_type refuse_calls(admin_session_actor::pointer self,
+                                                         caf::actor session) {
+    self->monitor(session);
+    self->set_down_handler([self](const caf::down_msg& /*down*/) { self->quit(); });
+    return {[session](atom::admin, call_id call, const admin_call& /*what*/) {
+              caf::anon_send(session, atom::admin_v, call);
+            },
+            [session](atom::vanished) { caf::anon_send(session, atom::vanished_v); },
+            [](atom::changed, call_id, std::uint32_t) {}, [](atom::tick) {}};
+  }
 };
 using port_ptr = std::shared_ptr<client_port>;
 
-struct open_producer_call {
-  std::string topic, name;
-  std::uint64_t instance = 0;
-  bool take_over = false;
-  topic_id id{};                           ///< the topic must have it; 0: whichever has the name
-  std::vector<std::uint32_t> partitions{}; ///< of these alone; none: of all
-  naming named = naming::untold;
-  std::string user{}; ///< whose the name is to be; empty: an administrator asks
-  /// How long partitions that are open wait for the others. None: the session decides.
-  std::optional<std::chrono::milliseconds> wait_max{};
-  std::string transaction_owner{}; ///< of what it prepares: the user who has logged in
-  std::string sender{}; ///< the only AMQP `user_id` that its messages may have; empty: any
-};
-/// What a consumer says of its group. A group that it creates gets these settings.
-struct group_settings {
-  std::string filter{};      ///< an existing group must have the same; empty: the group's
-  milliseconds expires{};    ///< without a consumer; 0: never, or an hour for a broadcast
-  bool is_broadcast = false; ///< the group is of one instance, and starts at the end
-  std::int32_t priority = 0; ///< of the consumer itself, as in `join_request`
-  [[nodiscard]] bool any() const { return !filter.empty() || expires.count() != 0 || is_broadcast; }
-};
-struct subscribe_call {
-  subscription_id subscription; ///< chosen by the connection
-  std::string topic, group, consumer;
-  std::uint32_t credit_messages = 0;
-  std::uint64_t credit_bytes = 0;
-  bool accepts_compressed = false; ///< else the node decompresses for it
-  bool is_paused = false;          ///< from the start: messages come by `take` alone
-  bool is_sole = false;            ///< as in `join_request`
-  std::uint32_t first_asked = 0;   ///< the first take begins at this partition, modulo their number
-  group_settings settings{};
-};
-
-/// SESSION SUPERVISOR: spawns and watches sessions; the way in for connections.
-using session_supervisor_actor = caf::typed_actor<
-    // Each answers the port: `logged_in`, `opened_producer`, `subscribed`, or a failure.
-    caf::reacts_to<atom::login, port_ptr, call_id>,
-    caf::reacts_to<atom::open, port_ptr, call_id, open_producer_call>,
-    caf::reacts_to<atom::subscribe, port_ptr, call_id, subscribe_call>,
-    // To itself: it has been stopping for long enough.
-    caf::reacts_to<atom::tick>,
-    // No new sessions; the open ones end: subscriptions give back, producers answer `stopping`.
-    caf::replies_to<atom::stop>::with<done>>;
-
 } // namespace waybill
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(waybill::admin_call)
+
+/// So a `port_ptr` can be sent to the session supervisor.
+template <>
+struct caf::detail::implicit_conversions<waybill::port_ptr> {
+  using type = waybill::session_port_ptr;
+};

@@ -2,7 +2,8 @@
 #pragma once
 
 #include "actors/messages/atoms.hpp"
-#include "actors/rules/alarms/alarm_book.hpp"
+#include "actors/rules/alarms/alarms.hpp"
+#include "actors/rules/serving/requests.hpp"
 #include "storage/model/error.hpp"
 
 #include <memory>
@@ -14,9 +15,6 @@ namespace waybill {
 /// may be repeated. All others are `internal`, with CAF's words.
 [[nodiscard]] caf::error to_error(const failure& why);
 [[nodiscard]] failure to_failure(const caf::error& why);
-
-/// The answer that has nothing to tell but that it was done.
-struct done {};
 
 /// A SINK OF ALARMS: told of each when it is raised and when it is over, one after the other; the
 /// next one comes when it has answered.

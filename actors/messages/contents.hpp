@@ -1,4 +1,5 @@
-// How CAF holds the elements of a message that contains one of Waybill's types.
+// How CAF holds the elements of a message that contains one of Waybill's types, and the handlers of
+// an actor that has many.
 //
 // CAF's own `tuple_vals_impl` instantiates some seventy functions for every combination of element
 // types, twice. This specialisation has the same behaviour, members and virtual table, but works
@@ -11,9 +12,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 static_assert(CAF_VERSION == 1706, "compare this file with caf/detail/tuple_vals.hpp");
 
@@ -45,6 +48,21 @@ inline constexpr element_operations operations_of_element{
     [](void* element, caf::serializer& sink) -> caf::error {
       return sink(*static_cast<T*>(element));
     }};
+
+class handler_list : public caf::detail::behavior_impl {
+protected:
+  /// Takes ownership.
+  [[gnu::noinline]] void add(caf::match_case* handler) {
+    owned_.emplace_back(handler);
+    cases_.push_back({handler->type_token(), handler});
+    begin_ = cases_.data();
+    end_ = begin_ + cases_.size();
+  }
+
+private:
+  std::vector<std::unique_ptr<caf::match_case>> owned_;
+  std::vector<caf::match_case_info> cases_;
+};
 
 } // namespace waybill
 
@@ -110,6 +128,19 @@ private:
 
   data_type data_;
   std::array<rtti_pair, sizeof...(Ts)> types_;
+};
+
+/// CAF's own keeps the handlers in a `std::tuple`, whose cost to compile grows with the square of
+/// their number. The few handlers of a response stay there, and so need no allocation of their own.
+template <class... Cases>
+requires(sizeof...(Cases) > 8 && !(is_timeout_definition<Cases>::value ||
+                                   ...)) class default_behavior_impl<std::tuple<Cases...>>
+    : public waybill::handler_list {
+public:
+  template <class... Handlers>
+  explicit default_behavior_impl(Handlers&&... handlers) {
+    (add(new Cases{std::forward<Handlers>(handlers)}), ...);
+  }
 };
 
 } // namespace caf::detail

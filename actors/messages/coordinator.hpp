@@ -10,13 +10,6 @@
 
 namespace waybill {
 
-/// A record of the cluster's facts. Version 0: there is none.
-struct versioned_record {
-  std::uint64_t version = 0;
-  std::string value;
-};
-using versioned_list = std::vector<std::pair<std::string, versioned_record>>;
-
 /// Whether the coordinator answers now. Without it what leads goes on leading; nobody is elected.
 enum class coordinator_session : std::uint8_t { up, down };
 

@@ -2,7 +2,6 @@
 #pragma once
 
 #include "actors/messages/replicas.hpp"
-#include "actors/rules/delivery/delivery.hpp"
 #include "actors/rules/delivery/diagnosis.hpp"
 #include "actors/rules/serving/partition_view.hpp"
 #include "actors/rules/serving/trash_requests.hpp"
@@ -34,7 +33,27 @@ using receiver_actor =
                      // The leader ended the subscription (its group was removed).
                      caf::reacts_to<atom::ended, std::uint32_t, caf::error>>;
 
-using transfers_ptr = std::shared_ptr<const letter_transfers>;
+/// PRODUCER SESSION: one open producer of one client.
+using producer_session_actor = publisher_actor::extend<
+    // From the connection. `call`, partition, number, previous, the batch.
+    caf::reacts_to<atom::publish, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
+    // Likewise, but no consumer gets a message of the batch before its transaction is committed.
+    caf::reacts_to<atom::prepare, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
+    caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
+    caf::reacts_to<atom::tick>,
+    // From itself, while batches of a Kafka client wait for room.
+    caf::reacts_to<atom::publish>>;
+
+/// CONSUMER SESSION: one subscription of one client.
+using consumer_session_actor = receiver_actor::extend<
+    // From the connection: partition, and what to do; `question` is unused here.
+    caf::reacts_to<atom::settle, call_id, std::uint32_t, settle_request>,
+    caf::reacts_to<atom::credit, call_id, std::uint32_t, std::uint64_t>,
+    // No further message comes until the next `credit`; answered when every leader knows.
+    caf::reacts_to<atom::pause, call_id>,
+    // One message of any partition, whatever the credit; answered `taken_message`.
+    caf::reacts_to<atom::take, call_id>, caf::reacts_to<atom::close, call_id>,
+    caf::reacts_to<atom::vanished>, caf::reacts_to<atom::tick>>;
 
 /// What the deletion of a partition would take.
 struct partition_contents {

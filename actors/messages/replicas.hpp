@@ -5,7 +5,6 @@
 #include "actors/messages/storage.hpp"
 #include "actors/rules/books_marks.hpp"
 #include "actors/rules/replication/adoption.hpp"
-#include "actors/rules/replication/election.hpp"
 
 #include <cstdint>
 #include <memory>

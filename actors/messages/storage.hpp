@@ -96,24 +96,6 @@ struct found_messages {
   wall_time told_from{}; ///< when that one was written
 };
 
-/// Messages of one entry on their way to one consumer.
-struct chunk {
-  std::uint32_t partition = 0;
-  shared_bytes batch; ///< a serialised Batch; perhaps compressed, for who accepts that
-  wall_time published{};
-  struct message {
-    message_offset offset;
-    std::uint32_t position = 0; ///< in `batch`
-    std::uint32_t attempt = 1;
-    std::uint32_t bytes = 0; ///< as counted against credit
-    bool is_first = false;   ///< as in `delivery_order`
-  };
-  std::vector<message> messages;
-  topic_id topic{}; ///< of a delivery, like `origin`
-  entry_origin origin{};
-};
-using chunks = std::vector<chunk>;
-
 /// One look at a partition's messages, without a group: what lies in [first, next) was looked at,
 /// and nothing else.
 struct browsed_messages {

@@ -346,17 +346,22 @@ metadata_actor spawn_metadata_actor(caf::actor_system& system, context_ptr node)
   return system.spawn<caf::detached>(serve_metadata, std::move(node), start);
 }
 
+struct metadata_client::replica {
+  caf::actor actor;
+};
+
 metadata_client::metadata_client(caf::actor_system& system)
-    : actor_{find_role<caf::actor>(system, role::metadata)} {}
+    : replica_{std::make_shared<const replica>(
+          replica{find_role<caf::actor>(system, role::metadata)})} {}
 
 void metadata_client::subscribe(std::string_view prefix, news_handler handler) const {
-  caf::anon_send(actor_, std::make_shared<const metadata_call>(
-                             metadata_call{{.key = std::string{prefix}}, {}, std::move(handler)}));
+  caf::anon_send(replica_->actor, std::make_shared<const metadata_call>(metadata_call{
+                                      {.key = std::string{prefix}}, {}, std::move(handler)}));
 }
 
 void metadata_client::ask(metadata_request request, answer_handler then) const {
-  caf::anon_send(actor_, std::make_shared<const metadata_call>(
-                             metadata_call{std::move(request), std::move(then)}));
+  caf::anon_send(replica_->actor, std::make_shared<const metadata_call>(
+                                      metadata_call{std::move(request), std::move(then)}));
 }
 
 } // namespace waybill

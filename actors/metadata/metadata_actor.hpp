@@ -3,6 +3,7 @@
 // parts. Runs on its own thread. Source: docs/internals/metadata.md.
 #pragma once
 
+#include "actors/context.hpp"
 #include "actors/metadata/metadata_client.hpp"
 
 namespace waybill {

@@ -2,10 +2,14 @@
 // messages of `coordinator_actor`. Source: docs/internals/metadata.md.
 #pragma once
 
-#include "actors/context.hpp"
 #include "actors/rules/metadata/sync.hpp"
+#include "storage/model/records.hpp"
 
 #include <functional>
+
+namespace caf {
+class actor_system;
+}
 
 namespace waybill {
 
@@ -55,7 +59,8 @@ public:
   void ask(metadata_request request, answer_handler then) const;
 
 private:
-  caf::actor actor_;
+  struct replica;
+  std::shared_ptr<const replica> replica_;
 };
 
 } // namespace waybill

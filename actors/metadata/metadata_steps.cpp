@@ -3,7 +3,7 @@
 #include "actors/metadata/metadata_state.hpp"
 #include "actors/metadata/rows.hpp"
 #include "actors/node/version_keeper.hpp"
-#include "actors/rules/amqp/records.hpp"
+#include "storage/amqp/records.hpp"
 
 namespace waybill {
 

@@ -2,10 +2,10 @@
 #include "actors/metadata/rows.hpp"
 
 #include "actors/access/user_records.hpp"
-#include "actors/rules/amqp/records.hpp"
-#include "actors/rules/kafka/broker_table.hpp"
-#include "actors/rules/kafka/group_state.hpp"
 #include "actors/rules/metadata/marker.hpp"
+#include "storage/amqp/records.hpp"
+#include "storage/kafka/broker_table.hpp"
+#include "storage/kafka/group_state.hpp"
 #include "storage/model/entry.hpp"
 
 #include <nlohmann/json.hpp>

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/context.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/rules/books/ledger.hpp"
 
 #include <chrono>

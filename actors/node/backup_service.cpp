@@ -1,6 +1,7 @@
 // Passes reads to the rules of log shipping, and follows the coordinator's records of backups.
 #include "actors/node/backup_service.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/limit_gauge.hpp"
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/backup/backup_notes.hpp"

@@ -2,6 +2,7 @@
 #include "actors/node/disk_monitor.hpp"
 
 #include "actors/backlog_board.hpp"
+#include "actors/figures/figures_board.hpp"
 
 #include <sys/stat.h>
 

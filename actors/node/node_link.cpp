@@ -1,9 +1,11 @@
 // Dials and greets another node, pings it, and watches its clock.
 #include "actors/node/node_link.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/limit_gauge.hpp"
 #include "actors/node/link_supervisor.hpp"
 #include "actors/rules/replication/upgrade.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -13,7 +15,7 @@ namespace waybill {
 namespace {
 
 constexpr milliseconds dial_patience{500};
-constexpr milliseconds pause_min{50}, pause_max{1'000}; ///< between two attempts
+constexpr backoff pauses{milliseconds{50}, milliseconds{1'000}}; ///< between two attempts
 constexpr milliseconds first_ping_after{200}, ping_interval{2'000};
 constexpr milliseconds skew_max{2'000}; ///< of two nodes' clocks
 
@@ -32,7 +34,7 @@ struct node_link_state {
   bool is_up = false;
   bool is_gone = false;            ///< as the supervisor was told
   std::optional<milliseconds> due; ///< the next step
-  milliseconds pause = pause_min;
+  milliseconds pause = pauses.first;
   std::optional<standing_alarm> skew, refused, plain;
 
   ~node_link_state() {
@@ -123,7 +125,7 @@ struct node_link_state {
 
   void later() {
     next_step_after(pause);
-    pause = std::min(pause * 2, pause_max);
+    pause = pauses.after(pause);
   }
 
   /// @returns whether the number is that of the current connection
@@ -188,7 +190,7 @@ struct node_link_state {
 
   void met(const node_greeting& other) {
     is_up = true;
-    pause = pause_min;
+    pause = pauses.first;
     args.record.process = other.process;
     if (refused->is_raised())
       refused->take_back("node " + args.peer + " and this node are compatible now");
@@ -250,7 +252,7 @@ struct node_link_state {
 
   void lost() {
     is_up = false;
-    pause = pause_min;
+    pause = pauses.first;
     next_step_after(milliseconds{0}); // the node's port shows whether its process has ended
   }
 

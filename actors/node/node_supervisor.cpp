@@ -14,6 +14,7 @@
 #include "actors/node/version_keeper.hpp"
 #include "actors/partition/partition_supervisor.hpp"
 #include "actors/restart_intensity.hpp"
+#include "actors/rules/alarms/alarm_book.hpp"
 #include "actors/session/session_supervisor.hpp"
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 // Answers reads from the store: entries, dead letters, receipts, traces, looks and audits.
 #include "actors/node/storage_reader.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/node/audit_walks.hpp"
 #include "actors/node/browse_reader.hpp"
 #include "actors/node/lost_lists.hpp"

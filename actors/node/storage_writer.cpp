@@ -1,6 +1,7 @@
 // Gathers entries, records, promises and checkpoints into synced writes, and watches the disk.
 #include "actors/node/storage_writer.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/node/disk_monitor.hpp"
 #include "actors/node/filling_writer.hpp"
 #include "actors/node/lost_survey.hpp"

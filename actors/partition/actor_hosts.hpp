@@ -98,6 +98,25 @@ template <class T, class Self, class Call>
   };
 }
 
+/// A part of an actor's handlers. Not a tuple, which is slow to compile.
+template <class... Handlers>
+auto handler_part(Handlers... handlers) {
+  return [handlers...](auto then) { return then(handlers...); };
+}
+
+template <class Behavior>
+Behavior behavior_of(auto part) {
+  return part([](auto... handlers) { return Behavior{std::move(handlers)...}; });
+}
+template <class Behavior>
+Behavior behavior_of(auto first, auto second, auto... rest) {
+  const auto both = [&](auto then) {
+    return first(
+        [&](auto... some) { return second([&](auto... more) { return then(some..., more...); }); });
+  };
+  return behavior_of<Behavior>(both, rest...);
+}
+
 /// Hands answers to the rules with the actor's time, as long as this object lives.
 class answer_gate {
 public:

@@ -241,7 +241,7 @@ private:
 };
 
 auto partition_leader_state::messages_of_clients() {
-  return std::tuple{
+  return handler_part(
       [this](atom::publish, const publisher_actor& from, const publish_request& request) {
         clients_.publish(served_.producers(now()), from, request);
       },
@@ -288,12 +288,11 @@ auto partition_leader_state::messages_of_clients() {
       [this](atom::fetch, const offset_query& query) { return fetches_.find(query); },
       [this](atom::fetch, message_offset before) {
         return by<found_offset>(served_.fetches(now()), &fetch_handler::delete_records, before);
-      },
-  };
+      });
 }
 
 auto partition_leader_state::messages_of_people() {
-  return std::tuple{
+  return handler_part(
       // Groups.
       [this](atom::group, text group, const policy_update& change) {
         return by<void>(served_.groups(now()), &group_desk::set, group, change);
@@ -348,12 +347,11 @@ auto partition_leader_state::messages_of_people() {
       [this](atom::audit, text on, std::uint64_t number) { return books_.audit(on, number); },
       [this](atom::verify, message_offset offset, const log_position& at) {
         return books_.verify(offset, at);
-      },
-  };
+      });
 }
 
 auto partition_leader_state::messages_of_trash() {
-  return std::tuple{
+  return handler_part(
       [this](atom::trash, const trash_request& request) {
         return by<trash_result>(served_.trash(now()), &trash_handler::handle, request);
       },
@@ -371,13 +369,12 @@ auto partition_leader_state::messages_of_trash() {
       [this](atom::publish, const publisher_actor& from, const publish_request& request,
              const ticket_ptr& ticket) {
         clients_.publish(served_.producers(now()), from, request, ticket);
-      },
-  };
+      });
 }
 
 /// Of followers, and of the supervisor.
 auto partition_leader_state::messages_of_nodes() {
-  return std::tuple{
+  return handler_part(
       [this](atom::stored, const replica_answer& answer) { lead().answered(answer, now()); },
       [this](atom::mark, const replica_mark& theirs) { books_.marked(theirs); },
       [this](atom::peer, const peer_news& news) { hear(news); },
@@ -386,14 +383,12 @@ auto partition_leader_state::messages_of_nodes() {
       [this](atom::retain, const retention_settings& settings, std::uint32_t replicas) {
         set_topic(settings, replicas);
       },
-      [this](atom::tick) { lead().tick(now()); },
-      [this](atom::stop) { return stop(); },
-  };
+      [this](atom::tick) { lead().tick(now()); }, [this](atom::stop) { return stop(); });
 }
 
 partition_leader_actor::behavior_type partition_leader_state::messages() {
-  return std::make_from_tuple<partition_leader_actor::behavior_type>(std::tuple_cat(
-      messages_of_clients(), messages_of_people(), messages_of_trash(), messages_of_nodes()));
+  return behavior_of<partition_leader_actor::behavior_type>(
+      messages_of_clients(), messages_of_people(), messages_of_trash(), messages_of_nodes());
 }
 
 static partition_leader_actor::behavior_type partition_leader(

@@ -1,7 +1,9 @@
 // The table of a partition supervisor's messages, and those that concern several of its parts.
 #include "actors/partition/partition_supervisor.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/metadata/metadata_client.hpp"
+#include "actors/partition/actor_hosts.hpp"
 #include "actors/partition/receipt_survey.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 
@@ -209,7 +211,7 @@ caf::result<Answer> ask_figures_desk(supervisor& all, const Question& what) {
 using text = const std::string&;
 
 auto messages_of_peers(supervisor& all) {
-  return std::tuple{
+  return handler_part(
       [&all](atom::describe, const summary_cursor_ptr& at) {
         return ask_figures_desk<summary_ptr>(all, at);
       },
@@ -232,12 +234,11 @@ auto messages_of_peers(supervisor& all) {
       [&all](atom::verify, partition_id id, message_offset offset, const log_position& at) {
         return verify_here(all, id, offset, at);
       },
-      [&all](atom::peer, const peer_news& news) { hear_peer(all, news); },
-  };
+      [&all](atom::peer, const peer_news& news) { hear_peer(all, news); });
 }
 
 auto messages_of_trash(supervisor& all) {
-  return std::tuple{
+  return handler_part(
       [&all](atom::remove, text name, const topic_removal& how) {
         return by_desk<void>(all, all.trash, &topic_trash::remove, name, how);
       },
@@ -248,12 +249,11 @@ auto messages_of_trash(supervisor& all) {
       [&all](atom::resolve, exact_topic which) {
         return by_desk<topic_ptr>(all, all.stored, &stored_topics::resolve, which.id);
       },
-      [&all](atom::tidy) { all.trash.look(); },
-  };
+      [&all](atom::tidy) { all.trash.look(); });
 }
 
 auto messages_of_own_node(supervisor& all) {
-  return std::tuple{
+  return handler_part(
       // The metadata replica.
       [&all](atom::changed, text prefix, versioned_list& records) {
         take_records(all, prefix, std::move(records));
@@ -301,11 +301,9 @@ auto messages_of_own_node(supervisor& all) {
       },
       // Timers, and the node supervisor.
       [&all](atom::open, partition_id id) { look_at_partition(all, id); },
-      [&all](atom::tick) { follow_metadata(all); },
-      [&all](atom::audit) { all.audits.look(); },
+      [&all](atom::tick) { follow_metadata(all); }, [&all](atom::audit) { all.audits.look(); },
       [&all](atom::open) { return by_desk<void>(all, all.desk, &topic_desk::await_start); },
-      [&all](atom::stop) { return stop_leaders(all); },
-  };
+      [&all](atom::stop) { return stop_leaders(all); });
 }
 
 partition_supervisor_actor::behavior_type
@@ -314,8 +312,8 @@ partition_supervisor(partition_supervisor_actor::stateful_pointer<state_holder<s
   auto& all = self->state.held.emplace(self, std::move(node));
   self->set_down_handler([&all](const caf::down_msg& down) { lose_actor(all, down); });
   self->send(self, atom::tick_v);
-  return std::make_from_tuple<partition_supervisor_actor::behavior_type>(
-      std::tuple_cat(messages_of_peers(all), messages_of_own_node(all), messages_of_trash(all)));
+  return behavior_of<partition_supervisor_actor::behavior_type>(
+      messages_of_peers(all), messages_of_own_node(all), messages_of_trash(all));
 }
 
 } // namespace

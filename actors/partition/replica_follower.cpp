@@ -2,6 +2,7 @@
 // messages.
 #include "actors/partition/replica_follower.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/books/damage.hpp"
 #include "actors/rules/replication/follower.hpp"

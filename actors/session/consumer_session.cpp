@@ -6,6 +6,7 @@
 #include "actors/session/filter_checks.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <algorithm>
 
@@ -52,7 +53,7 @@ struct consumer_session_state : consumer_partitions {
     if (!opening)
       return;
     opening = false;
-    args.port->answer(args.opening, why);
+    args.port->respond(args.opening, why);
     self->quit(); // the joined leaders see the session end
   }
 
@@ -166,11 +167,11 @@ struct consumer_session_state : consumer_partitions {
     opens_by.reset();
     if (broadcast)
       broadcast->began(opening_since);
-    args.port->answer(args.opening, subscribed{self,
-                                               lease,
-                                               static_cast<std::uint32_t>(places.size()),
-                                               topic,
-                                               {created.begin(), created.end()}});
+    args.port->opened(args.opening, caf::actor_cast<caf::actor>(self),
+                      subscription_info{lease,
+                                        static_cast<std::uint32_t>(places.size()),
+                                        topic,
+                                        {created.begin(), created.end()}});
     for (auto& early : waiting)
       args.port->deliver(what().subscription, std::move(early));
     waiting.clear();
@@ -183,7 +184,7 @@ struct consumer_session_state : consumer_partitions {
       return create_unless_asking();
     }
     if (why.code == ec::limit_reached || why.code == ec::unknown_topic ||
-        why.code == ec::bad_argument || (opening && !is_of_one_partition(why.code)))
+        why.code == ec::bad_argument || (opening && !is_of_one_partition(why)))
       return give_up(why);
     last_refusal = why;
     lost(number);
@@ -209,12 +210,12 @@ struct consumer_session_state : consumer_partitions {
   void settle(call_id call, std::uint32_t partition, settle_request& request) {
     heard();
     if (partition >= places.size())
-      return args.port->answer(call, beyond_partitions(what().topic, places.size(), partition));
+      return args.port->respond(call, beyond_partitions(what().topic, places.size(), partition));
     if (const auto why = bad_settlement(request, args.node->bounds.delivery))
-      return args.port->answer(call, *why);
+      return args.port->respond(call, *why);
     auto& p = places[partition];
     if (!p.joined || ending || request.ranges.empty()) // a leader that was left does not answer
-      return args.port->answer(call, settle_outcome{0, {ec::none, {}}, request.ranges});
+      return args.port->respond(call, settle_outcome{0, {ec::none, {}}, request.ranges});
     WAYBILL_ASSERT(p.leader); // a joined partition has a leader to answer the call
     request.question = next_question++;
     request.consumer = args.consumer;
@@ -233,7 +234,7 @@ struct consumer_session_state : consumer_partitions {
         const auto& a = found.mapped();
         if (a.releases)
           settled_at(a.partition, a.ranges, outcome.lost);
-        args.port->answer(a.call, std::move(outcome));
+        args.port->respond(a.call, std::move(outcome));
       }
     end_if_idle();
     arm_tick();
@@ -255,7 +256,7 @@ struct consumer_session_state : consumer_partitions {
 
   void credit(call_id call, std::uint32_t messages, std::uint64_t bytes) {
     if (const auto why = bad_credit(messages, bytes, args.node->bounds.delivery))
-      return args.port->answer(call, *why);
+      return args.port->respond(call, *why);
     heard();
     granted = messages;
     shares->resize(messages, bytes);
@@ -264,20 +265,20 @@ struct consumer_session_state : consumer_partitions {
         tell(number, shares->share(number));
     rebalance();
     arm_tick();
-    args.port->answer(call, done{});
+    args.port->respond(call, done{});
   }
 
   void pause(call_id call) {
     is_paused = true;
-    ask_every_leader([this, call] { args.port->answer(call, done{}); }, atom::credit_v,
+    ask_every_leader([this, call] { args.port->respond(call, done{}); }, atom::credit_v,
                      args.consumer, std::uint32_t{0}, std::uint64_t{0});
   }
 
   /// Asks one partition after the other, until one has a message.
   /// @param none the answer if none has: "no message" holds only if every leader says so
-  void take(call_id call, std::size_t left, client_answer none) {
+  void take(call_id call, std::size_t left, session_answer none) {
     if (left == 0)
-      return args.port->answer(call, std::move(none));
+      return args.port->respond(call, std::move(none));
     const auto number = (what().first_asked + takes_from++) % places.size();
     const auto& p = places[number];
     if (!p.joined || ending)
@@ -288,11 +289,11 @@ struct consumer_session_state : consumer_partitions {
         .then(
             [this, call, left, none](const taken_message& told) {
               if (told.offset)
-                args.port->answer(call, told);
+                args.port->respond(call, told);
               else
                 take(call, left - 1, none);
             },
-            [this, call](const caf::error& why) { args.port->answer(call, to_failure(why)); });
+            [this, call](const caf::error& why) { args.port->respond(call, to_failure(why)); });
   }
 
   /// One tick serves all deadlines.
@@ -369,7 +370,7 @@ struct consumer_session_state : consumer_partitions {
     std::erase_if(unanswered, [&](const auto& each) {
       const auto& a = each.second;
       if (a.partition == number)
-        args.port->answer(a.call, settle_outcome{0, {ec::none, {}}, a.ranges});
+        args.port->respond(a.call, settle_outcome{0, {ec::none, {}}, a.ranges});
       return a.partition == number;
     });
     look_up_soon();
@@ -396,8 +397,9 @@ struct consumer_session_state : consumer_partitions {
           if (numbers.size() == places.size())
             return;
           const bool hurries = broadcast && broadcast->is_incomplete();
-          look_up_pause = std::min(look_up_pause * 2,
-                                   hurries ? broadcast_look_up_pause_max : look_up_pause_max);
+          const backoff pauses{look_up_again,
+                               hurries ? broadcast_look_up_pause_max : look_up_pause_max};
+          look_up_pause = pauses.after(look_up_pause);
           look_up_soon();
           arm_tick();
         });
@@ -435,7 +437,7 @@ struct consumer_session_state : consumer_partitions {
     if (!has_left || !unanswered.empty())
       return;
     if (closing)
-      args.port->answer(*closing, done{});
+      args.port->respond(*closing, done{});
     const failure stops{ec::stopping, "the node is stopping; try another node, or try again later"};
     self->quit(closing ? caf::error{} : to_error(stops));
   }
@@ -444,7 +446,7 @@ struct consumer_session_state : consumer_partitions {
   void vanish() {
     leave(leaving::vanished, [this] {
       for (const auto& [question, each] : unanswered)
-        args.port->answer(each.call, failure{ec::timed_out, "the consumer has disconnected"});
+        args.port->respond(each.call, failure{ec::timed_out, "the consumer has disconnected"});
       self->quit();
     });
   }

@@ -9,7 +9,7 @@ namespace waybill {
 
 struct consumer_session_args {
   context_ptr node;
-  port_ptr port;
+  session_port_ptr port;
   call_id opening; ///< answered `subscribed`, or a failure, after which the session ends
   subscribe_call subscription;
   consumer_id consumer; ///< of this process, never used twice

@@ -36,28 +36,4 @@ namespace waybill {
   return bad_filter(settings.filter, node);
 }
 
-[[nodiscard]] inline std::optional<failure> bad_update(const policy_update& change,
-                                                       const node_context& node) {
-  if (change.overflow > overflow_mode::refuse_and_dead_letter)
-    return failure{ec::bad_argument, "the overflow mode is not known here: use refuse, "
-                                     "dead-letter or refuse-and-dead-letter"};
-  if (change.kind > group_kind::offsets)
-    return failure{ec::bad_argument, "the group's kind is not known here: use leases or offsets"};
-  if (!node.has_version(cluster_version_0_2)) {
-    if (change.kind == group_kind::offsets)
-      return needs_version(cluster_version_0_2, "a group of the kind offsets");
-    if (change.max_length.value_or(no_length_limit) < no_length_limit ||
-        change.max_bytes.value_or(no_length_limit) < no_length_limit ||
-        change.overflow > overflow_mode::refuse)
-      return needs_version(cluster_version_0_2, "a length limit");
-    if (change.priorities.value_or(0) > 0)
-      return needs_version(cluster_version_0_2, "a group with priorities");
-    if (change.single_active.value_or(false))
-      return needs_version(cluster_version_0_2, "a single active consumer");
-    if (change.fail_for.value_or(milliseconds{0}) != milliseconds{0})
-      return needs_version(cluster_version_0_2, "a group's fail-for");
-  }
-  return bad_settings({change.filter.value_or(""), change.expires.value_or(milliseconds{0})}, node);
-}
-
 } // namespace waybill

@@ -1,6 +1,7 @@
 // Reserves a batch's memory, converts it, and corrects the reservation.
 #include "actors/session/kafka_intake.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/session/producer_checks.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "storage/model/request_names.hpp"

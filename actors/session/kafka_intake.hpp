@@ -4,8 +4,9 @@
 #pragma once
 
 #include "actors/context.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition_loads.hpp"
-#include "actors/rules/kafka/batch_options.hpp"
+#include "storage/kafka/batch_options.hpp"
 
 #include <deque>
 

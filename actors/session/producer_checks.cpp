@@ -2,7 +2,9 @@
 #include "actors/session/producer_checks.hpp"
 
 #include "actors/access/reserved_producers.hpp"
+#include "storage/amqp/names.hpp"
 #include "storage/kafka/record_batch.hpp"
+#include "storage/model/request_names.hpp"
 
 namespace waybill {
 

@@ -1,6 +1,7 @@
 // The producer session: opening, checking batches, interceptors, leaders that end, and closing.
 #include "actors/session/producer_session.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/serving/opening_wait.hpp"
 #include "actors/session/interceptor_failures.hpp"
@@ -86,7 +87,7 @@ struct producer_session_state {
     if (!opening)
       return;
     opening = false;
-    args.port->answer(args.opening, why);
+    args.port->respond(args.opening, why);
     self->quit();
   }
 
@@ -194,7 +195,7 @@ struct producer_session_state {
   }
 
   void not_opened_at(std::uint32_t number, const failure& why) {
-    if (!is_of_one_partition(why.code))
+    if (!is_of_one_partition(why))
       return refuse(why);
     if (!opening || is_closed(places[number]))
       return; // the leader's end was heard of before, or the answer came too late
@@ -227,12 +228,12 @@ struct producer_session_state {
     if (!opening || settled_once < places.size() || !std::ranges::all_of(places, is_settled))
       return;
     opening = false;
-    opened_producer answer{self, {}, topic, partitioner};
+    producer_info answer{{}, topic, partitioner};
     for (const auto& each : places)
       answer.partitions.push_back({each.told.last,
                                    each.is_asked_for ? each.closed : failure{ec::none, {}},
                                    each.told.since});
-    args.port->answer(args.opening, std::move(answer));
+    args.port->opened(args.opening, caf::actor_cast<caf::actor>(self), std::move(answer));
   }
 
   [[nodiscard]] static bool is_closed(const place& p) { return p.closed.code != ec::none; }
@@ -273,7 +274,7 @@ struct producer_session_state {
 
   void turn_away(call_id call, const failure& why) const {
     ++args.node->figures->refused[static_cast<std::size_t>(why.code)];
-    args.port->answer(call, why);
+    args.port->respond(call, why);
   }
 
   void publish(call_id call, std::uint32_t partition, batch_number number, batch_number previous,
@@ -420,7 +421,7 @@ struct producer_session_state {
     const auto& p = places[partition];
     if (!p.leader) {
       const auto asked = unanswered.extract(what.request.question);
-      return args.port->answer(
+      return args.port->respond(
           asked.mapped().call,
           failure{ec::partition_offline,
                   partition_text(topic_name(), partition) + " has no leader now; try again"});
@@ -470,7 +471,7 @@ struct producer_session_state {
         outcome.elsewhere = leader && leader.node() != self->system().node();
         outcome.messages = outcome.why.code == ec::none ? found.mapped().messages : 0;
         count(outcome, found.mapped());
-        args.port->answer(found.mapped().call, std::move(outcome));
+        args.port->respond(found.mapped().call, std::move(outcome));
       }
     end_if_idle();
   }
@@ -502,7 +503,7 @@ struct producer_session_state {
   void answer_for(std::uint32_t number, const failure& why) {
     std::erase_if(unanswered, [&](const auto& each) {
       if (each.second.partition == number)
-        args.port->answer(each.second.call, why);
+        args.port->respond(each.second.call, why);
       return each.second.partition == number;
     });
   }
@@ -570,7 +571,7 @@ struct producer_session_state {
     if (!ending || !unanswered.empty() || (intake && intake->retry_delay({})))
       return;
     if (closing)
-      args.port->answer(*closing, done{});
+      args.port->respond(*closing, done{});
     const failure stops{ec::stopping, "the node is stopping; try another node, or try again later"};
     self->quit(closing ? caf::error{} : to_error(stops));
   }

@@ -8,7 +8,7 @@ namespace waybill {
 
 struct producer_session_args {
   context_ptr node;
-  port_ptr port;
+  session_port_ptr port;
   call_id opening; ///< answered `opened_producer`, or a failure, after which the session ends
   open_producer_call producer;
 };

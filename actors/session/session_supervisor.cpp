@@ -1,7 +1,8 @@
 // Spawns sessions, tells their connections when they fail, and ends them when the node stops.
 #include "actors/session/session_supervisor.hpp"
 
-#include "actors/session/admin_session.hpp"
+#include "actors/admin/admin_session.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/session/consumer_session.hpp"
 #include "actors/session/producer_session.hpp"
 #include "storage/model/assert.hpp"
@@ -21,7 +22,7 @@ struct session_supervisor_state {
   /// it ends before that.
   struct child {
     caf::actor session;
-    port_ptr port;
+    session_port_ptr port;
     call_id opening;
     ec failed; ///< the client's error if the session fails; a new session helps
     std::optional<counted_one> counted{};
@@ -37,14 +38,14 @@ struct session_supervisor_state {
   ~session_supervisor_state() {
     for (const auto& [address, each] : children) {
       const std::string why = "the node's sessions are restarting; try again";
-      each.port->answer(each.opening, failure{ec::stopping, why});
-      each.port->session_ended(address, {each.failed, why});
+      each.port->respond(each.opening, failure{ec::stopping, why});
+      each.port->session_ended(address, perhaps_applied({each.failed, why}));
       caf::anon_send_exit(each.session, caf::exit_reason::user_shutdown);
     }
   }
 
   template <class Handle>
-  child& watch(const Handle& session, const port_ptr& port, call_id opening,
+  child& watch(const Handle& session, const session_port_ptr& port, call_id opening,
                ec failed = ec::stopping) {
     WAYBILL_ASSERT(!stopper); // a later session would never be told to end
     WAYBILL_ASSERT(!children.contains(session.address())); // a session answers one opening
@@ -55,22 +56,22 @@ struct session_supervisor_state {
         .first->second;
   }
 
-  [[nodiscard]] bool refuses(const port_ptr& port, call_id call) const {
+  [[nodiscard]] bool refuses(const session_port_ptr& port, call_id call) const {
     if (stopper)
-      port->answer(call, failure{ec::stopping,
-                                 "the node is stopping; try another node, or try again later"});
+      port->respond(call, failure{ec::stopping,
+                                  "the node is stopping; try another node, or try again later"});
     return stopper.has_value();
   }
 
-  void login(const port_ptr& port, call_id call) {
+  void login(const session_port_ptr& port, call_id call) {
     if (refuses(port, call))
       return;
     const auto session = spawn_admin_session(self->system(), {node, port});
     watch(session, port, call);
-    port->answer(call, logged_in{session});
+    port->opened(call, caf::actor_cast<caf::actor>(session), done{});
   }
 
-  void open(const port_ptr& port, call_id call, const open_producer_call& what) {
+  void open(const session_port_ptr& port, call_id call, const open_producer_call& what) {
     if (refuses(port, call))
       return;
     watch(spawn_producer_session(self->system(), {node, port, call, what}), port, call,
@@ -78,7 +79,7 @@ struct session_supervisor_state {
         .counted.emplace(node->figures->producers);
   }
 
-  void subscribe(const port_ptr& port, call_id call, const subscribe_call& what) {
+  void subscribe(const session_port_ptr& port, call_id call, const subscribe_call& what) {
     if (refuses(port, call))
       return;
     // Differs from the ids of other processes, which the partition's state may still name.
@@ -97,12 +98,12 @@ struct session_supervisor_state {
       auto why = to_failure(down.reason);
       auto unopened = why; // not `unknown_producer`: that would mean its batches are forgotten
       if (why.code == ec::internal) {
-        why = {gone.failed,
-               "the session failed and was closed (" + why.detail + "): open it again"};
+        why = perhaps_applied(
+            {gone.failed, "the session failed and was closed (" + why.detail + "): open it again"});
         unopened = {ec::stopping, why.detail};
       }
       // The connection waits for at most one of these two, and ignores the other.
-      gone.port->answer(gone.opening, unopened);
+      gone.port->respond(gone.opening, unopened);
       gone.port->session_ended(down.source, why);
     }
     if (stopper && children.empty())
@@ -133,13 +134,13 @@ session_supervisor(session_supervisor_actor::stateful_pointer<session_supervisor
   state.node = std::move(node);
   self->set_down_handler([&state](const caf::down_msg& down) { state.session_down(down); });
   return {
-      [&state](atom::login, const port_ptr& port, call_id call) { state.login(port, call); },
-      [&state](atom::open, const port_ptr& port, call_id call, const open_producer_call& what) {
-        state.open(port, call, what);
+      [&state](atom::login, const session_port_ptr& port, call_id call) {
+        state.login(port, call);
       },
-      [&state](atom::subscribe, const port_ptr& port, call_id call, const subscribe_call& what) {
-        state.subscribe(port, call, what);
-      },
+      [&state](atom::open, const session_port_ptr& port, call_id call,
+               const open_producer_call& what) { state.open(port, call, what); },
+      [&state](atom::subscribe, const session_port_ptr& port, call_id call,
+               const subscribe_call& what) { state.subscribe(port, call, what); },
       [&state](atom::tick) { state.stop_anyway(); },
       [&state](atom::stop) { return state.stop(); },
   };

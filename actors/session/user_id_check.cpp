@@ -1,8 +1,8 @@
 // Reads the AMQP properties of messages that have any.
 #include "actors/session/user_id_check.hpp"
 
-#include "actors/rules/amqp/message_fields.hpp"
-#include "actors/rules/amqp/names.hpp"
+#include "storage/amqp/message_fields.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <cstring>
 

@@ -1,6 +1,7 @@
 // Answers a node's HTTP requests for health and metrics, and watches the servers that do so.
 #include "apps/node/http_front.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/figures/metrics_page.hpp"
 #include "actors/figures/partitions_page.hpp"
 #include "actors/figures/stop_survey.hpp"

@@ -2,11 +2,12 @@
 #include "apps/node/initial_definitions.hpp"
 
 #include "actors/metadata/metadata_client.hpp"
-#include "actors/rules/amqp/names.hpp"
 #include "net/admin/blocking_api.hpp"
 #include "net/admin/definitions/apply.hpp"
 #include "net/admin/text.hpp"
 #include "net/frontend/request_dispatcher.hpp"
+#include "storage/amqp/names.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <algorithm>
 #include <map>
@@ -89,7 +90,8 @@ void create_until_done(const std::stop_token& stop, frontend::request_dispatcher
                               },
                               definition_call_timeout};
   std::vector<std::string> logged;
-  for (milliseconds retry{250};; retry = std::min(2 * retry, definition_retry_max)) {
+  constexpr backoff retries{milliseconds{250}, definition_retry_max};
+  for (auto retry = retries.first;; retry = retries.after(retry)) {
     std::vector<std::string> errors;
     try {
       errors = create_missing(cluster, wanted, is_confirmed, log);

@@ -2,6 +2,7 @@
 #include "apps/node/node.hpp"
 
 #include "actors/extension_board.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/metadata/metadata_client.hpp"
 #include "actors/node/alarm_log.hpp"
 #include "actors/node/link_supervisor.hpp"

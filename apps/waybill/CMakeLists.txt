@@ -11,7 +11,7 @@ add_library(waybill_cli_parts STATIC
   publish/message_reader.cpp publish/outcomes.cpp publish/receipts_file.cpp
   work/last_line.cpp work/shell_command.cpp)
 target_link_libraries(waybill_cli_parts PUBLIC waybill_admin PRIVATE waybill_tls)
-waybill_units(waybill_cli_parts
+waybill_units(waybill_cli_parts PRECOMPILED json
   HOT messages "^(export|publish)/|^common/(output|signals)"
   HOT messages "^bench/(arrivals|body|histogram)")
 
@@ -19,7 +19,7 @@ waybill_units(waybill_cli_parts
 add_library(waybill_archive STATIC backup/archive_reader.cpp backup/archive_writer.cpp
   backup/archive_upkeep.cpp backup/base_check.cpp backup/base_copier.cpp backup/cluster_source.cpp)
 target_link_libraries(waybill_archive PUBLIC waybill_records waybill_shipping waybill_cli_parts)
-waybill_units(waybill_archive)
+waybill_units(waybill_archive PRECOMPILED json)
 
 find_package(CURL REQUIRED)
 
@@ -61,22 +61,16 @@ add_library(waybill_commands STATIC
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
                       PRIVATE waybill_archive waybill_limits waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)
-target_link_libraries(waybill_commands PRIVATE waybill_archive waybill_records waybill_amqp_rules)
+target_link_libraries(waybill_commands PRIVATE waybill_archive waybill_records waybill_amqp_records)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
-waybill_precompile_product(cli HEADERS <nlohmann/json.hpp> OWN <apps/waybill/command.hpp>
-                           LIBRARIES nlohmann_json::nlohmann_json)
 # Only the unit `parser` includes CLI11.
-waybill_units(waybill_commands PRECOMPILED cli PRECOMPILED_HOT std
+waybill_units(waybill_commands PRECOMPILED json
   HOT messages "/(consume|export|import|line_sender|other_input|preparing|publish)[.]"
   HOT messages "^bench/(load|reading|receiver)|^copy/(acknowledger|copy_run|partition_copier|routing|source_log)"
-  COLD parser "^all_commands|^common/(advice|help|options)[.]"
-  COLD restore "^restore/"
-  COLD workers "^(copy|tables|transaction|work)/"
-  COLD cluster "^(bench|cluster|node|user)/|^alarms/node_alarms"
-  COLD topics "^(browse|definitions|dlq|group|topic|trash)/|^audit/(lost|trace)")
+  COLD parser "^all_commands|^common/(advice|help|options)[.]|^(backup|restore|bench|cluster)/")
 
 add_executable(waybill main.cpp)
 target_link_libraries(waybill PRIVATE waybill_commands)
-waybill_cold(waybill cli)
+waybill_cold(waybill json)
 waybill_link_hot_first(waybill waybill_client waybill_nouns waybill_tls waybill_cli_parts waybill_admin
                        waybill_commands)

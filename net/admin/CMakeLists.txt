@@ -1,6 +1,6 @@
 # What the command line and the HTTP API share: operations on a cluster, and their JSON.
 add_library(waybill_admin STATIC
-  answer_json.cpp answer_schema.cpp blocking_api.cpp duration.cpp invisible.cpp letter_id.cpp operation.cpp text.cpp when.cpp
+  answer_json.cpp answer_schema.cpp blocking_api.cpp duration.cpp invisible.cpp json.cpp letter_id.cpp operation.cpp text.cpp when.cpp
   discards.cpp
   auditing.cpp browsing.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   amqp_message.cpp message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
@@ -12,5 +12,5 @@ add_library(waybill_admin STATIC
 target_link_libraries(waybill_admin
   PUBLIC waybill_client waybill_limits waybill_rules $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
 target_link_libraries(waybill_admin PRIVATE waybill_amqp_rules)
-waybill_units(waybill_admin COLD definitions "^definitions/"
-  HOT messages "^(amqp_message|answer_json|invisible|kafka_message|message_json|message_record|text)[.]")
+waybill_units(waybill_admin PRECOMPILED json
+  HOT messages "^(amqp_message|answer_json|invisible|json|kafka_message|message_json|message_record|text)[.]")

@@ -1,14 +1,14 @@
 // Turns requests into definitions, and the node's list of definitions into views.
 #include "net/admin/amqp.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/admin/definitions/apply.hpp"
 #include "net/admin/definitions/document.hpp"
 #include "net/admin/definitions/policy_preview.hpp"
 #include "net/admin/text.hpp"
 #include "net/client/ask.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <algorithm>
 #include <map>

@@ -1,9 +1,9 @@
 // Decodes AMQP's typed values. Any bytes give an answer, because any producer may have set them.
 #include "net/admin/amqp_message.hpp"
 
-#include "actors/rules/amqp/message_fields.hpp"
 #include "net/admin/kafka_message.hpp"
 #include "net/admin/text.hpp"
+#include "storage/amqp/message_fields.hpp"
 
 #include <algorithm>
 #include <set>

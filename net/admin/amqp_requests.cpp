@@ -1,7 +1,7 @@
 // Names, types and one sentence for each argument of the requests about AMQP's definitions.
 #include "net/admin/amqp_requests.hpp"
 
-#include "actors/rules/amqp/records.hpp"
+#include "storage/amqp/records.hpp"
 
 #include <charconv>
 

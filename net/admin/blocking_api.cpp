@@ -39,17 +39,22 @@ result<model::any_answer> await_call(std::future<model::any_answer>& answer, cal
 
 model::call_outcome blocking_api::send(const model::any_request& request) {
   const auto until = std::chrono::steady_clock::now() + timeout_;
+  auto effect = request_effect::not_applied; // of all attempts
   for (bool is_repeat = false;; is_repeat = true) {
     auto pending = start_call(start_, request);
     auto answer = await_call(pending, until, timeout_);
     if (!answer)
       return {answer.error(), is_repeat};
-    if (*answer || !retry_can_help(answer->error().code))
+    if (*answer)
       return {*std::move(answer), is_repeat};
-    const auto& why = answer->error();
-    if (std::chrono::steady_clock::now() + 2 * repeat_interval >= until)
-      return {failure{why.code, why.detail + " (retried for " + to_string(timeout_) + ")"},
-              is_repeat};
+    auto why = answer->error();
+    effect = why.effect = effect == request_effect::unknown ? effect : why.effect;
+    if (!retry_can_help(why.code))
+      return {why, is_repeat};
+    if (std::chrono::steady_clock::now() + 2 * repeat_interval >= until) {
+      why.detail += " (retried for " + to_string(timeout_) + ")";
+      return {why, is_repeat};
+    }
     request.refused(why.code);
     std::this_thread::sleep_for(repeat_interval);
   }

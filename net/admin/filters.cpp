@@ -3,6 +3,7 @@
 
 #include "actors/rules/filter/expression.hpp"
 #include "net/admin/groups.hpp"
+#include "net/admin/letter_choice.hpp"
 #include "net/admin/text.hpp"
 #include "storage/model/records_codec.hpp"
 
@@ -229,6 +230,15 @@ std::string trial_text(const filter_trial& trial) {
 json changed_group_json(const std::string& topic, const group_info& group,
                         const std::optional<filter_trial>& trial) {
   return json_of(changed_group{topic, &group, trial});
+}
+
+letter_filter parse_letter_filter(const std::string& expression) {
+  auto parsed = filter_expression::parse(expression);
+  if (!parsed)
+    throw client_error{parsed.error()};
+  return [filter = *std::move(parsed)](const waybill::message_view& letter) {
+    return filter.evaluate(letter).outcome == filter_outcome::matches;
+  };
 }
 
 } // namespace waybill::admin

@@ -3,11 +3,12 @@
 #pragma once
 
 #include "actors/rules/delivery/reason_shape.hpp"
-#include "actors/rules/filter/expression.hpp"
 #include "net/admin/when.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,6 +20,10 @@ namespace waybill::admin {
 inline constexpr std::array<std::string_view, 7> letter_whys = {
     "nack", "lease-expired", "disconnected", "leader-changed", "expired", "filter", "overflow"};
 
+using letter_filter = std::function<bool(const waybill::message_view&)>;
+/// It is false of a letter for which the expression cannot be evaluated. @throws client_error
+[[nodiscard]] letter_filter parse_letter_filter(const std::string& expression);
+
 /// Conditions on a dead letter. A condition that is not set is true of all.
 struct letter_choice {
   std::optional<std::string> why;    ///< one of `letter_whys`
@@ -26,7 +31,7 @@ struct letter_choice {
   std::optional<when> since;         ///< the letter died then or later; a span: so long ago
   std::optional<std::string> key;    ///< the letter's key
   std::vector<std::string> shapes{}; ///< the reason has one of these shapes (`reason_shape`)
-  std::optional<filter_expression> filter{}; ///< matches; one that it cannot evaluate does not
+  letter_filter filter{};            ///< is true of its key and headers
 
   [[nodiscard]] bool is_set() const {
     return why || reason || since || key || !shapes.empty() || filter;
@@ -40,9 +45,7 @@ struct letter_choice {
            (!reason || letter.reason.find(*reason) != std::string::npos) &&
            (!since || letter.died >= since_time(now)) && (!key || letter.key == *key) &&
            (shapes.empty() || std::ranges::count(shapes, reason_shape(letter.reason)) > 0) &&
-           (!filter ||
-            filter->evaluate({letter.key, {letter.headers.begin(), letter.headers.end()}, {}})
-                    .outcome == filter_outcome::matches);
+           (!filter || filter({letter.key, {letter.headers.begin(), letter.headers.end()}, {}}));
   }
   /// @pre `since` is given
   [[nodiscard]] wall_time since_time(wall_time now) const {

@@ -101,7 +101,7 @@ json parse_object(std::string_view line) {
                      "WINDOWS-1252 -t UTF-8`"};
   json object;
   try {
-    object = json::parse(line);
+    object = parse_json(line);
   } catch (const json::parse_error& e) {
     throw bad_record{
         e.byte > line.size()

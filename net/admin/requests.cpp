@@ -307,10 +307,7 @@ argument_list seek_arguments(seek_wish& r) {
 argument_list letter_filter_arguments(letter_choice& r) {
   using type = value_type;
   const auto parse_filter = [&r](const std::string& text) {
-    auto parsed = filter_expression::parse(text);
-    if (!parsed) // it names the column, which "must be …" could not
-      throw client_error{parsed.error()};
-    r.filter = *std::move(parsed);
+    r.filter = parse_letter_filter(text); // its error names the column, which "must be …" could not
     return true;
   };
   return {

@@ -6,6 +6,7 @@
 #include "net/admin/text.hpp"
 #include "net/admin/transactions.hpp"
 #include "net/admin/when.hpp"
+#include "storage/model/older_peers.hpp"
 
 #include <algorithm>
 
@@ -13,14 +14,12 @@ namespace waybill::admin {
 
 namespace {
 
-/// An older node takes a mere look for an offset that no log has, and refuses it.
 sought seek_one(admin_api& depot, const seek_wish& s, std::uint32_t partition,
                 const seek_to& target) {
   try {
     return depot.seek_group(s.topic, s.group, partition, target);
   } catch (const client_error& e) {
-    if (!target.only_look ||
-        std::string_view{e.what()}.find("18446744073709551615") == std::string_view::npos)
+    if (!target.only_look || !is_refused_dry_run(e.what()))
       throw;
     throw client_error{{ec::version_unsupported,
                         "The node is older than this command, and cannot report what a seek would "

@@ -110,7 +110,7 @@ void list_transactions(admin_api& depot, const transactions_request& request,
                                    (retry_can_help(e.code()) && e.code() != ec::unreachable);
       if (!absent || !is_of_partition)
         throw;
-      absent(p.number, {e.code(), e.what()});
+      absent(p.number, e.as_failure());
     }
   }
 }

@@ -133,7 +133,7 @@ restore_report restore_from_trash(admin_api& client, const restore_request& requ
     } catch (const client_error& e) {
       if (e.code() == ec::not_found && report.is_for_all_groups)
         continue; // its messages have come back with those of an earlier item
-      outcome.refusal = {e.code(), e.what()};
+      outcome.refusal = e.as_failure();
       ++report.refused;
       if (retry_can_help(e.code())) // each further item would wait as long
         break;

@@ -1,3 +1,5 @@
+add_subdirectory(rules)
+
 # The gateway for AMQP 0-9-1, on the frontend.
 set(shared_sources memory_publisher.cpp memory_queues.cpp queue_in_memory.cpp
                    bridge.cpp broker.cpp catalog.cpp exchange_desk.cpp letter_forwarder.cpp publisher.cpp
@@ -11,6 +13,6 @@ target_link_libraries(waybill_amqp PUBLIC waybill_frontend PRIVATE waybill_amqp_
 target_compile_definitions(waybill_amqp PRIVATE WAYBILL_VERSION="${PROJECT_VERSION}")
 # g++ 12 loses track of which kind an answer's variant holds.
 target_compile_options(waybill_amqp PRIVATE -Wno-maybe-uninitialized)
-waybill_units(waybill_amqp PRECOMPILED caf
-  HOT shared "^(bridge|broker|catalog|memory_[a-z]+|publisher)[.]"
-  HOT connection "^(channel|connection|consuming|consuming_get|gateway|message_source|publishing|served_connection|subscription)[.]")
+waybill_units(waybill_amqp
+  HOT messages "^(bridge|broker|catalog|memory_[a-z]+|publisher)[.]"
+  HOT messages "^(channel|connection|consuming|consuming_get|gateway|message_source|publishing|served_connection|subscription)[.]")

@@ -41,7 +41,7 @@ bool admission_queue::is_exhausted() const {
 }
 
 admission::admission(admission_queue& among, std::function<void()> wake)
-    : queue_{among}, memory_{*among.bridge_.node().figures->memory}, wake_{std::move(wake)},
+    : queue_{among}, memory_{among.bridge_.node().memory()}, wake_{std::move(wake)},
       account_{memory_.publishes} {}
 
 bool admission::try_grant() {
@@ -58,7 +58,7 @@ bool admission::try_exempt() {
   const admission* nobody = nullptr;
   if (!is_exempt_ && (account_.pool().used <= account_.pool().limit ||
                       (waits_since_ && bridge.on().now() - *waits_since_ >=
-                                           bridge.node().bounds.amqp.confirm_timeout)))
+                                           bridge.node().bounds().amqp.confirm_timeout)))
     is_exempt_ = queue_.shared_.exempt.compare_exchange_strong(nobody, this);
   return is_exempt_;
 }

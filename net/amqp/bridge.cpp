@@ -1,33 +1,34 @@
 // The gateway's administrative calls, and their repeats.
 #include "net/amqp/bridge.hpp"
 
+#include "storage/model/backoff.hpp"
+
 namespace waybill::amqp {
 
 namespace {
 
-constexpr milliseconds repeat_first{5}, repeat_max{200};
+constexpr backoff repeat_pauses{milliseconds{5}, milliseconds{200}};
 
 } // namespace
 
 frontend::call_timeout bridge::timeout() const {
-  return {node().bounds.amqp.confirm_timeout,
+  return {node().bounds().amqp.confirm_timeout,
           "the queue did not respond within amqp.confirm-timeout: check that enough of its "
           "replicas are in sync, and try again"};
 }
 
-pending<client_answer> bridge::ask(admin_call what) {
-  const pending<client_answer> told{loop_};
-  admin_->ask(std::move(what), told.callback());
-  return told;
+task<model::any_answer> bridge::ask(model::any_request request, std::string user) {
+  const pending<model::any_answer> answer{loop_};
+  admin_->ask(std::move(request), answer.callback(), std::move(user));
+  co_return co_await answer;
 }
 
-task<client_answer> bridge::persist(admin_call what) {
+task<model::any_answer> bridge::persist(model::any_request request, std::string user) {
   const auto until = deadline();
-  for (auto pause = repeat_first;; pause = std::min(pause * 2, repeat_max)) {
-    auto told = co_await ask(what);
-    const auto* const why = failure_in(told);
-    if (!why || !retry_can_help(why->code) || loop_.now() >= until)
-      co_return told;
+  for (auto pause = repeat_pauses.first;; pause = repeat_pauses.after(pause)) {
+    auto answer = co_await ask(request, user);
+    if (answer || !retry_can_help(answer.error().code) || loop_.now() >= until)
+      co_return answer;
     co_await sleep(pause);
   }
 }

@@ -2,16 +2,17 @@
 // that a coroutine can await, within `amqp.confirm-timeout`. On that loop.
 #pragma once
 
+#include "actors/limit_gauge.hpp"
 #include "net/frontend/session.hpp"
 
 namespace waybill::amqp {
 
-using frontend::failure_in;
 using frontend::loop;
 using frontend::pending;
 using frontend::scheduler;
 using frontend::signal;
 using frontend::task;
+using frontend::typed;
 
 class bridge {
 public:
@@ -23,7 +24,7 @@ public:
   bridge& operator=(const bridge&) = delete;
 
   [[nodiscard]] loop& on() const { return loop_; }
-  [[nodiscard]] node_context& node() const { return *loop_.node().context; }
+  [[nodiscard]] frontend::node_services& node() const { return loop_.node(); }
   [[nodiscard]] alarm_way alarms() const { return loop_.node().alarms(); }
   /// Writes a line into the node's log.
   void log(const std::string& line) const { loop_.node().log(line); }
@@ -35,9 +36,19 @@ public:
 
   /// All clients of the loop share it.
   [[nodiscard]] const std::shared_ptr<frontend::admin_client>& admin() const { return admin_; }
-  [[nodiscard]] pending<client_answer> ask(admin_call what);
+  /// @param user as for `admin_client::ask`
+  [[nodiscard]] task<model::any_answer> ask(model::any_request request, std::string user);
   /// As `ask`, but repeats what may pass, until the deadline.
-  [[nodiscard]] task<client_answer> persist(admin_call what);
+  [[nodiscard]] task<model::any_answer> persist(model::any_request request, std::string user);
+
+  template <class Request>
+  [[nodiscard]] task<model::response<Request>> ask(Request request) {
+    return typed<typename Request::answer>(ask(model::erased(std::move(request)), {}));
+  }
+  template <class Request>
+  [[nodiscard]] task<model::response<Request>> persist(Request request) {
+    return typed<typename Request::answer>(persist(model::erased(std::move(request)), {}));
+  }
 
 private:
   loop& loop_;

@@ -1,7 +1,7 @@
 // The parts that exist once for a node, the count of unroutable messages, and the tick.
 #include "net/amqp/broker.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
+#include "storage/amqp/arguments.hpp"
 
 namespace waybill::amqp {
 
@@ -67,22 +67,6 @@ std::uint64_t broker::unroutable_at(entity_id exchange) const {
   const std::lock_guard lock{shared.guard};
   const auto dropped = shared.unroutable.find(exchange);
   return dropped == shared.unroutable.end() ? 0 : dropped->second;
-}
-
-amqp_info broker::describe() const {
-  const auto routes = view();
-  amqp_info all;
-  for (const auto& [name, each] : routes->exchanges()) {
-    const auto bindings = static_cast<std::uint32_t>(routes->bindings_from(each->id).size());
-    all.exchanges.push_back(
-        {each->name, each->type, bindings, unroutable_at(each->id), each->vhost});
-  }
-  for (const auto& [name, each] : routes->queues())
-    all.queues.push_back(
-        {each->name, each->topic, static_cast<std::uint32_t>(routes->bindings_to(each->id).size()),
-         each->owner.has_value(), each->auto_delete, shown_arguments(each->arguments), each->vhost,
-         each->policy ? each->policy->name : std::string{}});
-  return all;
 }
 
 void broker::tick() {

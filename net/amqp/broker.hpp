@@ -6,10 +6,10 @@
 #pragma once
 
 #include "actors/figures/amqp_metrics.hpp"
-#include "actors/rules/amqp/ack_pacer.hpp"
 #include "net/amqp/admission.hpp"
 #include "net/amqp/gateway_settings.hpp"
 #include "net/amqp/queue_keeper.hpp"
+#include "net/amqp/rules/ack_pacer.hpp"
 #include "net/amqp/vhost_handler.hpp"
 
 namespace waybill::amqp {
@@ -25,9 +25,9 @@ public:
   broker(const broker&) = delete;
   broker& operator=(const broker&) = delete;
 
-  [[nodiscard]] const limits& bounds() const { return sessions.node().bounds; }
+  [[nodiscard]] const limits& bounds() const { return sessions.node().bounds(); }
   [[nodiscard]] node_memory& memory() const { return on().node().memory(); }
-  [[nodiscard]] amqp_metrics& metrics() const { return *sessions.node().figures->amqp; }
+  [[nodiscard]] amqp_metrics& metrics() const { return sessions.node().amqp(); }
   [[nodiscard]] std::uint64_t body_bytes_max() const {
     return std::min<std::uint64_t>(bounds().net.message_bytes_max, message_body_bytes_max);
   }
@@ -41,8 +41,6 @@ public:
 
   /// A message without `mandatory` has found no queue. The first of each exchange is announced.
   void count_unroutable(std::string_view vhost, std::string_view exchange);
-  /// Any loop.
-  [[nodiscard]] amqp_info describe() const;
   /// The messages that this node has dropped at the exchange since it started.
   [[nodiscard]] std::uint64_t unroutable_at(entity_id exchange) const;
   /// Call a few times a second.

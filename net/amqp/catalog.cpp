@@ -20,9 +20,9 @@ constexpr std::uint64_t unrecorded_version = UINT64_MAX;
 catalog::catalog(bridge& over, std::function<void(const queue_ptr&)> changed)
     : bridge_{over}, changed_{std::move(changed)}, flushed_{over.on()},
       exchanges_{over.alarms(), "amqp.exchanges-max", "",
-                 near_limit{over.node().bounds.amqp.exchanges_max}},
+                 near_limit{over.node().bounds().amqp.exchanges_max}},
       bindings_{over.alarms(), "amqp.bindings-max", "",
-                near_limit{over.node().bounds.amqp.bindings_max}},
+                near_limit{over.node().bounds().amqp.bindings_max}},
       synced_{over.on()}, recovering_at_{over.on().now()}, metadata_{over.on()} {
   status_ = {.may_lack_routes = is_clustered(), .is_alone = is_clustered()};
   metadata_.subscribe(record_prefix, std::bind_front(&catalog::take, this));

@@ -5,10 +5,10 @@
 #pragma once
 
 #include "actors/limit_gauge.hpp"
-#include "actors/rules/amqp/refusal.hpp"
-#include "actors/rules/amqp/topology.hpp"
 #include "net/amqp/bridge.hpp"
+#include "net/amqp/rules/topology.hpp"
 #include "net/frontend/loop_metadata.hpp"
+#include "storage/amqp/refusal.hpp"
 #include "storage/model/assert.hpp"
 
 #include <shared_mutex>
@@ -118,12 +118,12 @@ public:
   [[nodiscard]] static entity_id draw_id();
 
 private:
-  [[nodiscard]] bool is_clustered() const { return bridge_.node().cluster.is_clustered; }
+  [[nodiscard]] bool is_clustered() const { return bridge_.node().is_clustered(); }
   void take(const metadata_news& news);
   void apply(const std::string& key, std::uint64_t version, std::string_view text);
   void look_at_gauges();
   [[nodiscard]] milliseconds request_timeout() const {
-    return bridge_.node().bounds.amqp.confirm_timeout;
+    return bridge_.node().bounds().amqp.confirm_timeout;
   }
   [[nodiscard]] task<> flush_while_wanted();
   [[nodiscard]] task<freshness> flush(read_mark when);

@@ -6,6 +6,7 @@
 #include "net/amqp/consuming.hpp"
 #include "net/amqp/declaring.hpp"
 #include "net/amqp/publishing.hpp"
+#include "storage/model/tally.hpp"
 
 namespace waybill::amqp {
 

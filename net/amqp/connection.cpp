@@ -93,7 +93,7 @@ std::size_t connection::take(std::string_view& input) {
       return partial->bytes;
     const auto& what = std::get<frame>(cut);
     waits_for_disk_ = state_ == state::open && id_of(what) == id::basic_publish &&
-                      client_.all.sessions.node().disk_full;
+                      client_.all.sessions.node().is_disk_full();
     if (waits_for_disk_)
       break;
     input = rest;

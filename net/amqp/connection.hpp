@@ -3,6 +3,7 @@
 #pragma once
 
 #include "net/amqp/channel.hpp"
+#include "storage/model/tally.hpp"
 
 namespace waybill::amqp {
 

@@ -1,7 +1,7 @@
 // A connection's handshake: protocol header, login, tuning, and the vhost.
 #include "net/amqp/connection.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
+#include "storage/amqp/field_table.hpp"
 
 namespace waybill::amqp {
 
@@ -18,7 +18,7 @@ std::string server_properties(const broker& all) {
     capabilities.yes(each);
   return table_builder{}
       .table("capabilities", capabilities.bytes())
-      .text("cluster_name", all.sessions.node().node)
+      .text("cluster_name", all.sessions.node().name())
       .text("copyright", "The Waybill authors")
       .text("information", "Licensed under the Apache License 2.0")
       .text("platform", "C++")

@@ -1,11 +1,11 @@
 // Consumers begin and end, messages go out, and tags are settled.
 #include "net/amqp/consuming.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/deaths.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/streams.hpp"
+#include "net/amqp/rules/deaths.hpp"
 #include "net/amqp/stream_reading.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/streams.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::amqp {

@@ -2,9 +2,9 @@
 // and whoever binds needs the grant to read the source.
 #include "net/amqp/declaring.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/cluster_version.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 namespace waybill::amqp {
 

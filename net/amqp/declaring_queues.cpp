@@ -1,9 +1,10 @@
 // Queues: declared ones, and `TOPIC/GROUP`.
 #include "net/amqp/declaring.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/cluster_version.hpp"
+#include "net/model/calls.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::amqp {
@@ -47,7 +48,7 @@ verdict objection_to_group(const queue_record& wish) {
 /// The record of a queue in another node's memory may outlast the queue, so that node is asked.
 task<bool> retire_if_closed(broker& all, queue_ptr queue) {
   if (!queue || !queue->in_memory || !queue->is_declared() ||
-      !all.sessions.node().peers->find(queue->owner->node).is_up())
+      !all.sessions.node().peers().find(queue->owner->node).is_up())
     co_return false;
   const auto exists = co_await all.out.exists(queue);
   if (!exists || *exists)
@@ -168,13 +169,12 @@ task<verdict> declaring::join(queue_ptr group, std::string arguments) {
     why = read_filter(arguments, named(*group), filter);
   if (why)
     co_return why;
-  policy_update change;
-  change.keep_filter = !filter.empty(); // `consume` must not change the filter of a group
-  if (change.keep_filter)
-    change.filter = filter;
-  const admin_call call = set_group_call{group->topic, group->group, change};
-  const auto told = co_await all_.at_home(all_.queues.ask(group, call));
-  co_return failure_in(told) ? refusal_of(*failure_in(told)) : verdict{};
+  model::configure_group_request request{group->topic, group->group, {}};
+  request.keep_filter = !filter.empty(); // `consume` must not change the filter of a group
+  if (request.keep_filter)
+    request.policy.filter = filter;
+  const auto set = co_await all_.at_home(all_.queues.ask(group, request));
+  co_return set ? verdict{} : refusal_of(set.error());
 }
 
 task<verdict> declaring::permit_declaring(std::string name) {
@@ -302,24 +302,22 @@ task<found_queue> declaring::make_reply_queue(basic_consume what) {
 
 /// The end of each partition is fixed first. So a purge that is repeated takes nothing newer.
 task<verdict> declaring::purge_topic(queue_ptr queue, std::uint64_t& purged) {
-  purge_topic_call purge{queue->topic, 0, {queue->group, {}, false}};
-  purge.wish.discard.user = client_.user().asker_name();
+  model::purge_topic_request purge{queue->topic, 0, queue->group, {}, false};
+  const auto user = client_.user().asker_name();
   for (;;) {
-    const bool only_looks = purge.wish.only_look = !purge.wish.only_look;
-    if (only_looks)
-      purge.wish.before = message_offset{UINT64_MAX};
-    const admin_call call = purge;
-    const auto told = co_await all_.at_home(all_.queues.ask(queue, call));
-    const auto* const why = failure_in(told);
-    if (why && (why->code == ec::unknown_partition || why->code == ec::unknown_group))
+    const bool is_dry_run = purge.dry_run = !purge.dry_run;
+    if (is_dry_run)
+      purge.before = message_offset{UINT64_MAX};
+    const auto found = co_await all_.at_home(all_.queues.ask(queue, purge, user));
+    if (!found &&
+        (found.error().code == ec::unknown_partition || found.error().code == ec::unknown_group))
       break;
-    if (why)
-      co_return refusal_of(*why);
-    const auto& result = std::get<purge_result>(told);
-    purge.wish.before = result.before;
-    if (!only_looks && !result.groups.empty())
-      purged += result.groups.front().messages;
-    purge.partition += only_looks ? 0 : 1;
+    if (!found)
+      co_return refusal_of(found.error());
+    purge.before = found->before;
+    if (!is_dry_run && !found->groups.empty())
+      purged += found->groups.front().messages;
+    purge.partition += is_dry_run ? 0 : 1;
   }
   co_return std::nullopt;
 }
@@ -353,11 +351,11 @@ task<verdict> declaring::remove(queue_ptr queue, queue_delete what) {
     co_return refusal{reply::precondition_failed,
                       whose + " is a group of a topic: delete it without if-empty and if-unused"};
   if (!queue->is_declared()) {
-    const admin_call call =
-        delete_group_call{queue->topic, queue->group, {client_.user().asker_name()}};
-    const auto told = co_await all_.at_home(all_.queues.ask(queue, call));
-    const auto* const why = failure_in(told);
-    co_return why && why->code != ec::unknown_group ? refusal_of(*why) : verdict{};
+    const model::delete_group_request request{queue->topic, queue->group};
+    const auto user = client_.user().asker_name();
+    const auto deleted = co_await all_.at_home(all_.queues.ask(queue, request, user));
+    co_return !deleted && deleted.error().code != ec::unknown_group ? refusal_of(deleted.error())
+                                                                    : verdict{};
   }
   close_wish wish{.if_empty = what.if_empty, .if_no_letters = what.if_empty};
   if (what.if_unused)

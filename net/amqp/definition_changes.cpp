@@ -1,9 +1,9 @@
 // Checks what AMQP's parser would have checked, and turns refusals into failures.
 #include "net/amqp/definition_changes.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
 #include "net/amqp/declaring.hpp"
 #include "net/amqp/vhost_handler.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <algorithm>
 
@@ -37,7 +37,7 @@ result<void> check_definitions(const model::amqp_definitions& all, change_kind h
                                      "several in a safe order"};
   if (std::max({all.exchanges.size(), all.queues.size(), all.bindings.size(), all.vhosts.size()}) >
       changed_at_once_max)
-    return frontend::too_many("definitions of one kind", changed_at_once_max);
+    return too_many("definitions of one kind", changed_at_once_max);
   // An empty name would mean the channel's last queue, or one that the node names.
   const auto is_name = [](const std::string& name) {
     return !name.empty() && name.size() <= short_text_max;

@@ -3,6 +3,7 @@
 
 #include "net/amqp/broker.hpp"
 #include "net/frontend/client_context.hpp"
+#include "net/model/amqp_definitions.hpp"
 
 namespace waybill::amqp {
 

@@ -1,11 +1,14 @@
 // The list of definitions, and the life of a call.
 #include "net/amqp/definition_handler.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "net/amqp/definition_changes.hpp"
 #include "net/amqp/queue_restore.hpp"
 #include "net/amqp/scope.hpp"
+#include "net/model/amqp_definitions.hpp"
+#include "net/model/calls.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 namespace waybill::amqp {
 
@@ -52,6 +55,22 @@ result<model::amqp_definitions> definitions_in(const broker& all, freshness know
   return found;
 }
 
+amqp_info description_of(const broker& gateway) {
+  const auto routes = gateway.view();
+  amqp_info all;
+  for (const auto& [name, each] : routes->exchanges()) {
+    const auto bindings = static_cast<std::uint32_t>(routes->bindings_from(each->id).size());
+    all.exchanges.push_back(
+        {each->name, each->type, bindings, gateway.unroutable_at(each->id), each->vhost});
+  }
+  for (const auto& [name, each] : routes->queues())
+    all.queues.push_back(
+        {each->name, each->topic, static_cast<std::uint32_t>(routes->bindings_to(each->id).size()),
+         each->owner.has_value(), each->auto_delete, shown_arguments(each->arguments), each->vhost,
+         each->policy ? each->policy->name : std::string{}});
+  return all;
+}
+
 void keep_granted(model::amqp_definitions& all, const frontend::client_context& client) {
   const auto knows = [&client](const std::string& vhost, const std::string& name) {
     return client.may(need{need::kind::know, topic_of(vhost, name)});
@@ -73,9 +92,18 @@ void keep_granted(model::amqp_definitions& all, const frontend::client_context& 
   });
 }
 
+template <class Request, class Outcome>
+model::any_answer answer_to(const result<Outcome>& outcome) {
+  if (!outcome)
+    return outcome.error();
+  if constexpr (std::is_void_v<Outcome>)
+    return model::erased_answer<Request>({});
+  else
+    return model::erased_answer<Request>(typename Request::answer{*outcome});
+}
+
 task<> list_definitions(broker& all, frontend::client_context& client,
-                        model::list_amqp_definitions_request request,
-                        frontend::callback<result<model::amqp_definitions>> then) {
+                        model::list_amqp_definitions_request request, model::answer_handler then) {
   const client_scope scope{all, client};
   const need monitoring{need::kind::oversee};
   verdict why;
@@ -90,30 +118,61 @@ task<> list_definitions(broker& all, frontend::client_context& client,
                    : definitions_in(all, known);
   if (found && !client.may(monitoring))
     keep_granted(*found, client);
-  then(std::move(found));
+  then(answer_to<model::list_amqp_definitions_request>(found));
+}
+
+/// A change of several definitions may fail after some of them.
+model::any_answer answer_to_change(const result<void>& outcome) {
+  return answer_to<model::delete_amqp_request>(outcome ? outcome
+                                                       : perhaps_applied(outcome.error()));
 }
 
 task<> declare_definitions(broker& all, frontend::client_context& client,
-                           model::amqp_definitions definitions,
-                           frontend::callback<result<void>> then) {
+                           model::amqp_definitions definitions, model::answer_handler then) {
   const auto outcome = co_await declare_all(all, client, definitions);
   if (!client.is_closed())
-    then(outcome);
+    then(answer_to_change(outcome));
 }
 
 task<> delete_definitions(broker& all, frontend::client_context& client,
-                          model::delete_amqp_request request,
-                          frontend::callback<result<void>> then) {
+                          model::delete_amqp_request request, model::answer_handler then) {
   const auto outcome = co_await delete_all(all, client, request);
   if (!client.is_closed())
-    then(outcome);
+    then(answer_to_change(outcome));
 }
 
-task<> restore_deleted(broker& all, frontend::client_context& client, deleted_topic_request request,
-                       frontend::callback<result<restored_item>> then) {
-  const auto outcome = co_await restore_topic(all, client, request);
+task<> restore_deleted(broker& all, frontend::client_context& client,
+                       model::restore_topic_request request, model::answer_handler then) {
+  const model::undelete_topic_request topic{request.topic, request.id, request.how.to,
+                                            request.how.dry_run};
+  const auto outcome = co_await restore_topic(all, client, topic);
   if (!client.is_closed())
-    then(outcome);
+    then(answer_to<model::restore_topic_request>(outcome));
+}
+
+void name_queue(const frontend::node_services& node, topic_info& topic) {
+  auto found = node.queue_of_topic(topic.name);
+  if (found.queue == topic.name)
+    return;
+  topic.queue = std::move(found.queue);
+  topic.vhost = std::move(found.vhost);
+}
+
+void name_queue(const frontend::node_services& node, std::vector<topic_info>& topics) {
+  for (auto& each : topics)
+    name_queue(node, each);
+}
+
+/// An admin session knows only topics.
+template <class Request>
+void add_queue_names(frontend::client_context& client, const model::any_request& request,
+                     model::answer_handler then) {
+  client.ask_session(request,
+                     [&node = client.node(), then = std::move(then)](model::any_answer answer) {
+                       if (answer)
+                         name_queue(node, *static_cast<typename Request::answer*>(answer->get()));
+                       then(std::move(answer));
+                     });
 }
 
 /// A callback never comes inside its call.
@@ -126,27 +185,35 @@ task<> after_this_step(loop& on, task<> work) {
 
 } // namespace
 
-void definition_handler::list(frontend::client_context& client,
-                              model::list_amqp_definitions_request request,
-                              frontend::callback<result<model::amqp_definitions>> then) {
-  start(client, list_definitions(all_, client, request, std::move(then)));
-}
-
-void definition_handler::declare(frontend::client_context& client,
-                                 model::amqp_definitions definitions,
-                                 frontend::callback<result<void>> then) {
-  start(client, declare_definitions(all_, client, std::move(definitions), std::move(then)));
-}
-
-void definition_handler::remove(frontend::client_context& client,
-                                model::delete_amqp_request request,
-                                frontend::callback<result<void>> then) {
-  start(client, delete_definitions(all_, client, std::move(request), std::move(then)));
-}
-
-void definition_handler::restore(frontend::client_context& client, deleted_topic_request request,
-                                 frontend::callback<result<restored_item>> then) {
-  start(client, restore_deleted(all_, client, std::move(request), std::move(then)));
+void definition_handler::add_calls() {
+  auto& on = all_.on();
+  using client = frontend::client_context;
+  using handler = model::answer_handler;
+  const auto declare = [this](client& by, const auto& request, handler then) {
+    start(by, declare_definitions(all_, by, request.definitions, std::move(then)));
+  };
+  on.add_call<model::declare_amqp_request>(declare);
+  on.add_call<model::declare_amqp_with_request>(declare);
+  on.add_call<model::list_amqp_definitions_request>(
+      [this](client& by, const auto& request, handler then) {
+        start(by, list_definitions(all_, by, request, std::move(then)));
+      });
+  on.add_call<model::delete_amqp_request>([this](client& by, const auto& request, handler then) {
+    start(by, delete_definitions(all_, by, request, std::move(then)));
+  });
+  on.add_call<model::restore_topic_request>([this](client& by, const auto& request, handler then) {
+    start(by, restore_deleted(all_, by, request, std::move(then)));
+  });
+  on.add_call<model::describe_amqp_request>(
+      [this](client& by, const auto& /*request*/, handler then) {
+        by.authorize({{need::kind::oversee}},
+                     [this, then = std::move(then)](const result<void>& granted) {
+                       then(answer_to<model::describe_amqp_request>(
+                           granted ? result<amqp_info>{description_of(all_)} : granted.error()));
+                     });
+      });
+  on.add_call(model::list_topics_request::call, add_queue_names<model::list_topics_request>);
+  on.add_call(model::describe_topic_request::call, add_queue_names<model::describe_topic_request>);
 }
 
 void definition_handler::start(frontend::client_context& client, task<> work) {

@@ -1,4 +1,4 @@
-// Lists, declares and deletes AMQP's definitions for clients of other protocols. A change takes the
+// The administrative calls that concern AMQP, for clients of any protocol. A change takes the
 // path of AMQP's own methods, so the same grants and rules apply. On the broker's loop.
 #pragma once
 
@@ -9,18 +9,12 @@
 
 namespace waybill::amqp {
 
-class definition_handler final : public frontend::amqp_definition_calls {
+class definition_handler {
 public:
   explicit definition_handler(broker& all) : all_{all} {}
 
-  void list(frontend::client_context& client, model::list_amqp_definitions_request request,
-            frontend::callback<result<model::amqp_definitions>> then) override;
-  void declare(frontend::client_context& client, model::amqp_definitions definitions,
-               frontend::callback<result<void>> then) override;
-  void remove(frontend::client_context& client, model::delete_amqp_request request,
-              frontend::callback<result<void>> then) override;
-  void restore(frontend::client_context& client, deleted_topic_request request,
-               frontend::callback<result<restored_item>> then) override;
+  /// Adds them to the broker's loop.
+  void add_calls();
   /// Frees the calls that have ended, and cancels those whose client has gone.
   void tick();
 

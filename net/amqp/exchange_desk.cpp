@@ -20,7 +20,7 @@ failure too_many(const std::string& what, std::uint64_t most) {
 } // namespace
 
 task<result<exchange_ptr>> exchange_desk::create(exchange_record wish) {
-  const auto most = bridge_.node().bounds.amqp.exchanges_max;
+  const auto most = bridge_.node().bounds().amqp.exchanges_max;
   const auto key = exchange_key(wish.vhost, wish.name);
   wish.id = catalog::draw_id();
   for (;;) {
@@ -116,7 +116,7 @@ std::string exchange_desk::key_in_view(const binding_record& what) const {
 /// A node of release 0.1.0 routes by sharded bindings, but could not remove them.
 task<result<void>> exchange_desk::bind(binding_record what) {
   const auto& view = records_.view();
-  const auto most = bridge_.node().bounds.amqp.bindings_max;
+  const auto most = bridge_.node().bounds().amqp.bindings_max;
   const bool is_new = key_in_view(what).empty();
   what.id = binding_id(wall_now(), catalog::draw_id());
   while (key_in_view(what).empty()) {

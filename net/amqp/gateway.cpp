@@ -18,7 +18,6 @@ public:
       : all_{on, std::move(settings), first} {
     if (!first) {
       first = &all_;
-      on.node().describe_amqp = [this] { return all_.describe(); };
       on.node().queue_of_topic = [this](std::string_view topic) {
         const auto found = all_.view()->queue_of_topic(topic);
         return found ? frontend::queue_name{found->name, found->vhost} : frontend::queue_name{};
@@ -29,7 +28,7 @@ public:
           save_queue(*queue, view->bindings_to(queue->id), to);
       };
     }
-    on.node().amqp_definitions.push_back(&definitions_);
+    definitions_.add_calls();
     on.after(tick_every, [this] { tick(); });
   }
 

@@ -1,6 +1,8 @@
 // A group's floor says that all below it is settled, so one offset for each partition is enough.
 #include "net/amqp/ignored_acks.hpp"
 
+#include "actors/admin/protocol_requests.hpp"
+
 #include <algorithm>
 
 namespace waybill::amqp {
@@ -19,10 +21,10 @@ void ignored_acks::note(const queue_record& queue, std::uint32_t partition, mess
 }
 
 bool ignored_acks::is_settled(const place& where, message_offset end,
-                              const client_answer& described) {
-  if (const auto* const why = failure_in(described))
-    return why->code == ec::unknown_topic;
-  const auto& topic = std::get<std::vector<topic_details>>(described).front();
+                              const result<topic_details>& described) {
+  if (!described)
+    return described.error().code == ec::unknown_topic;
+  const auto& topic = *described;
   if ((where.id != topic_id{} && where.id != topic.id) ||
       where.partition >= topic.partitions.size())
     return true;
@@ -33,8 +35,8 @@ bool ignored_acks::is_settled(const place& where, message_offset end,
 
 task<verdict> ignored_acks::check(bridge& over) const {
   for (const auto& [where, end] : ends_) {
-    const admin_call call = describe_topic_call{where.topic};
-    const auto described = co_await over.ask(call);
+    const model::inspect_topic_request request{where.topic};
+    const auto described = co_await over.ask(request);
     if (!is_settled(where, end, described))
       co_return refusal{reply::precondition_failed,
                         "an acknowledgement came after its lease had ended, or reached no leader, "

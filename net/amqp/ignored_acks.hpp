@@ -2,9 +2,13 @@
 // answered. `close-ok` must not follow while their messages can come again. On the loop.
 #pragma once
 
-#include "actors/rules/amqp/records.hpp"
-#include "actors/rules/amqp/refusal.hpp"
 #include "net/amqp/bridge.hpp"
+#include "storage/amqp/records.hpp"
+#include "storage/amqp/refusal.hpp"
+
+namespace waybill {
+struct topic_details;
+}
 
 namespace waybill::amqp {
 
@@ -24,7 +28,7 @@ private:
     friend auto operator<=>(const place&, const place&) = default;
   };
   [[nodiscard]] static bool is_settled(const place& where, message_offset end,
-                                       const client_answer& described);
+                                       const result<topic_details>& described);
 
   std::map<place, message_offset> ends_;
 };

@@ -1,8 +1,9 @@
 // One page of dead letters after the other: route, publish, wait, remove.
 #include "net/amqp/letter_forwarder.hpp"
 
-#include "actors/rules/amqp/deaths.hpp"
-#include "actors/rules/amqp/field_table.hpp"
+#include "actors/admin/protocol_requests.hpp"
+#include "net/amqp/rules/deaths.hpp"
+#include "storage/amqp/field_table.hpp"
 
 namespace waybill::amqp {
 
@@ -11,9 +12,9 @@ namespace {
 constexpr std::uint32_t page_letters = 1'000;
 
 /// What was forwarded to a stored queue needs no trash.
-redrive_call removal_of(const queue_record& queue, discard_cause cause,
-                        const std::vector<message_offset>& letters) {
-  redrive_call call{queue.topic, queue.group, 0, letters, letters_action::purge};
+model::discard_dead_letters_request removal_of(const queue_record& queue, discard_cause cause,
+                                               const std::vector<message_offset>& letters) {
+  model::discard_dead_letters_request call{queue.topic, queue.group, letters};
   call.discard = {.is_permanent = cause == discard_cause::none, .cause = cause};
   if (cause == discard_cause::dead_letter_purge)
     call.discard.setting = "dead-letter-exchange, to a queue in memory";
@@ -203,10 +204,8 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
     co_return std::nullopt;
   const auto work = std::make_shared<page>(bridge_.on(), reached);
   for (;;) {
-    const admin_call listing =
-        list_letters_call{queue->topic, queue->group, 0, from, page_letters, false};
-    const auto told = co_await bridge_.ask(listing);
-    const auto* const listed = std::get_if<letters_page>(&told);
+    const model::read_dead_letters_request listing{queue->topic, queue->group, from, page_letters};
+    const auto listed = co_await bridge_.ask(listing);
     auto known = freshness::fresh;
     // A policy that this node has not heard of may give the queue a dead-letter exchange.
     if (listed && listed->more)
@@ -217,7 +216,7 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
       co_return held_up{work->waiting ? work->waiting->first : from,
                         "the queue or its policy has just changed"};
     if (!listed)
-      work->stays(from, "they cannot be listed: " + failure_in(told)->detail);
+      work->stays(from, "they cannot be listed: " + listed.error().detail);
     if (known != freshness::fresh)
       work->stays(from, "this node cannot reach the coordinator to look up their routes");
     if (!listed || known != freshness::fresh || !listed->more)
@@ -237,10 +236,10 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
       co_await work->changed.next();
     const auto gone = std::exchange(work->gone, {});
     for (const auto& each : gone) {
-      const admin_call removal = removal_of(*queue, each.first, each.second);
+      const auto removal = removal_of(*queue, each.first, each.second);
       const auto removed = co_await bridge_.persist(removal);
-      if (const auto* const why = failure_in(removed))
-        work->stays(from, "they were forwarded, but cannot be removed: " + why->detail);
+      if (!removed)
+        work->stays(from, "they were forwarded, but cannot be removed: " + removed.error().detail);
     }
     from = listed->next;
   }

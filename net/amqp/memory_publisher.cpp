@@ -1,7 +1,7 @@
 // Messages for another node wait while its link is down, until it is back or known to have ended.
 #include "net/amqp/memory_publisher.hpp"
 
-#include "actors/rules/amqp/envelope.hpp"
+#include "net/amqp/rules/envelope.hpp"
 
 namespace waybill::amqp {
 
@@ -71,7 +71,7 @@ pending<result<bool>> memory_publisher::exists(const queue_ptr& queue) {
 
 void memory_publisher::dispatch(parcel what) {
   const auto& node = what.to->owner->node;
-  if (node == bridge_.node().node || !bridge_.node().cluster.is_clustered) {
+  if (node == bridge_.node().name() || !bridge_.node().is_clustered()) {
     const auto outcome = queues_.memory().add(what.item);
     return finish(std::move(what), outcome);
   }
@@ -110,7 +110,7 @@ void memory_publisher::finish(parcel what, memory_outcome outcome) {
 
 void memory_publisher::flush(const std::string& node, lane& of) {
   of.is_due = false;
-  const auto peer = bridge_.node().peers->find(node);
+  const auto peer = bridge_.node().peers().find(node);
   const bool is_up = peer.is_up();
   if (!is_up || peer.latest != of.link) {
     for (auto& [number, each] : std::exchange(of.sent, {}))
@@ -178,7 +178,7 @@ void memory_publisher::give_up(lane& of, process_id process) {
 /// A node that neither this one nor the coordinator hears counts as ended.
 task<> memory_publisher::watch(lane& of, queue_owner owner) {
   const auto life = co_await at_home_(queues_.life_of(owner));
-  if (life != queue_desk::life::alive && !bridge_.node().peers->find(owner.node).is_up())
+  if (life != queue_desk::life::alive && !bridge_.node().peers().find(owner.node).is_up())
     give_up(of, owner.process);
 }
 

@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/publish_lane.hpp"
 #include "net/amqp/home_loop.hpp"
 #include "net/amqp/queue_desk.hpp"
+#include "storage/model/edge_counts.hpp"
 
 namespace waybill::amqp {
 

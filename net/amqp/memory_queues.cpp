@@ -28,8 +28,8 @@ memory_queue_options memory_options_of(const queue_terms& terms) {
 // ---- One queue ----------------------------------------------------------------------------------
 
 memory_queue::memory_queue(queue_ptr record, const memory_account& memory,
-                           std::shared_ptr<figures_board> metrics)
-    : pool_{memory.pool()}, metrics_{std::move(metrics)}, created_at_{steady_time()},
+                           std::shared_ptr<edge_counters> edges)
+    : pool_{memory.pool()}, edges_{std::move(edges)}, created_at_{steady_time()},
       record_{std::move(record)}, memory_{memory}, used_at_{created_at_} {
   state_.set_options(memory_options_of(record_->terms), created_at_);
 }
@@ -57,7 +57,7 @@ void memory_queue::update(const queue_ptr& record) {
 
 void memory_queue::count_dropped(drop_reason why, std::uint64_t messages) const {
   if (messages > 0)
-    metrics_->edges->count_dropped(why, messages);
+    edges_->count_dropped(why, messages);
 }
 
 void memory_queue::finish_change() {
@@ -181,13 +181,13 @@ memory_queue::news memory_queue::take_news(consumer_number who) {
 // ---- All queues ---------------------------------------------------------------------------------
 
 memory_queues::memory_queues(frontend::node_services& node)
-    : node_{node}, own_tag_{node_tag(node.context->node)} {
+    : node_{node}, own_tag_{node_tag(node.name())} {
   pool_->limit = node.bounds().amqp.exclusive_bytes_max;
-  node.context->peers->listen([this](std::string_view bytes) { return receive(bytes); });
+  node.peers().listen([this](std::string_view bytes) { return receive(bytes); });
 }
 
 memory_queues::~memory_queues() {
-  node_.context->peers->listen({});
+  node_.peers().listen({});
   std::uint64_t messages = 0;
   for (const auto& [topic, each] : by_topic_)
     messages += each->count({}).unsettled;
@@ -197,8 +197,7 @@ memory_queues::~memory_queues() {
 }
 
 memory_queue_ptr memory_queues::open(queue_ptr record) {
-  const auto made =
-      std::make_shared<memory_queue>(record, memory_account{pool_}, node_.context->figures);
+  const auto made = std::make_shared<memory_queue>(record, memory_account{pool_}, node_.edges());
   const std::lock_guard lock{guard_};
   if (const auto earlier = std::exchange(by_topic_[record->topic], made))
     (void)earlier->close({false});
@@ -253,18 +252,18 @@ queue_ptr memory_queues::locate(std::string_view vhost, std::string_view name) c
   const auto tag = node_tag_in(name);
   if (tag.empty())
     return nullptr;
-  const auto& here = *node_.context;
+  const auto& here = node_;
   queue_record found{.name = std::string{name},
                      .topic = topic_of(vhost, name),
                      .stage = queue_stage::ready,
                      .vhost = std::string{vhost},
                      .in_memory = true};
   if (tag == own_tag_)
-    found.owner = queue_owner{here.node, here.process};
+    found.owner = queue_owner{here.name(), here.process()};
   else
-    for (const auto& each : here.peers->nodes())
+    for (const auto& each : here.peers().nodes())
       if (node_tag(each) == tag)
-        found.owner = queue_owner{each, here.peers->find(each).process};
+        found.owner = queue_owner{each, here.peers().find(each).process};
   return found.owner ? std::make_shared<const queue_record>(std::move(found)) : nullptr;
 }
 

@@ -3,9 +3,10 @@
 #pragma once
 
 #include "actors/peer_board.hpp"
-#include "actors/rules/amqp/memory_frames.hpp"
-#include "actors/rules/amqp/records.hpp"
 #include "net/amqp/bridge.hpp"
+#include "net/amqp/rules/memory_frames.hpp"
+#include "storage/amqp/records.hpp"
+#include "storage/model/edge_counts.hpp"
 
 #include <shared_mutex>
 
@@ -21,7 +22,7 @@ public:
   };
 
   memory_queue(queue_ptr record, const memory_account& memory,
-               std::shared_ptr<figures_board> metrics);
+               std::shared_ptr<edge_counters> edges);
 
   [[nodiscard]] queue_ptr record() const;
   /// Follows a later state of the record, and the time.
@@ -60,7 +61,7 @@ private:
   [[nodiscard]] milliseconds unused_for() const;
 
   const memory_pool& pool_; ///< `memory_` keeps it alive
-  const std::shared_ptr<figures_board> metrics_;
+  const std::shared_ptr<edge_counters> edges_;
   const milliseconds created_at_;
   mutable std::mutex guard_; ///< of all below
   queue_ptr record_;

@@ -44,14 +44,14 @@ public:
   memory_source& operator=(const memory_source&) = delete;
 
   /// The caller has checked the grant.
-  void open(const subscribe_call& request, callback<result<frontend::subscription_info>> then) {
+  void open(const subscribe_call& request, callback<result<subscription_info>> then) {
     const auto joined = join(request);
     loop_.later([alive = alive_, joined, then = std::move(then)] {
       if (!*alive)
         return;
       if (!joined)
         return then(joined.error());
-      then(frontend::subscription_info{nominal_lease, 1, {}});
+      then(subscription_info{nominal_lease, 1, {}});
       (*alive)->is_announced_ = true;
       (*alive)->take_news();
     });
@@ -196,7 +196,7 @@ std::unique_ptr<message_source> open_source(client_scope& client, const queue_pt
                                             subscribe_call request,
                                             frontend::subscription_options options,
                                             frontend::subscription_listener& listener,
-                                            callback<result<frontend::subscription_info>> then) {
+                                            callback<result<subscription_info>> then) {
   if (!queue->in_memory)
     return std::make_unique<session_source>(
         client.user().subscribe(std::move(request), std::move(options), listener, std::move(then)));

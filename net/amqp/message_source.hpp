@@ -27,6 +27,6 @@ public:
 [[nodiscard]] std::unique_ptr<message_source>
 open_source(client_scope& client, const queue_ptr& queue, subscribe_call request,
             frontend::subscription_options options, frontend::subscription_listener& listener,
-            frontend::callback<result<frontend::subscription_info>> then);
+            frontend::callback<result<subscription_info>> then);
 
 } // namespace waybill::amqp

@@ -1,6 +1,7 @@
 // Finds the writer of a message's queue, and asks the coordinator about a topic that is missing.
 #include "net/amqp/publisher.hpp"
 
+#include "actors/admin/topic_requests.hpp"
 #include "actors/rules/delivery/transfers.hpp"
 
 namespace waybill::amqp {
@@ -10,7 +11,7 @@ namespace {
 /// Each loop numbers its own batches, and so needs its own producer. No node's name has a slash.
 frontend::appender_options appender_options_of(const bridge& over) {
   const auto index = over.on().index();
-  const auto& node = over.node().node;
+  const auto& node = over.node().name();
   return {.producer = producer_of(index == 0 ? node : node + "/" + std::to_string(index)),
           .calls = over.timeout(),
           .message_timeout = over.timeout().duration,
@@ -102,13 +103,13 @@ task<> publisher::look_up_bound_topics(route of) {
 task<result<void>> publisher::look_up(std::string topic) {
   queue_record found{.name = topic, .topic = topic, .stage = queue_stage::ready};
   const auto asked = std::make_shared<const queue_record>(found);
-  const admin_call call = find_leaders_call{topic};
-  const auto told = co_await at_home_(queues_.ask(asked, call));
-  if (const auto* const why = failure_in(told))
-    co_return *why;
-  const auto& view = *std::get<topic_ptr>(told);
+  const model::resolve_topic_request request{topic};
+  const auto known = co_await at_home_(queues_.ask(asked, request));
+  if (!known)
+    co_return known.error();
+  const auto& view = **known;
   found.topic_number = view.id;
-  if (topics_.size() >= bridge_.node().bounds.partitions.topics_max)
+  if (topics_.size() >= bridge_.node().bounds().partitions.topics_max)
     topics_.clear(); // most have been deleted
   topics_[topic] = {std::make_shared<const queue_record>(std::move(found)),
                     static_cast<std::uint32_t>(view.partitions.size()), view.kafka.partitioner};

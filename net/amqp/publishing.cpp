@@ -1,9 +1,10 @@
 // Gathers a message's frames, routes it, and tells the client what became of it.
 #include "net/amqp/publishing.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/publish_tally.hpp"
+#include "actors/admin/topic_requests.hpp"
 #include "actors/rules/delivery/redriven_batch.hpp"
+#include "net/amqp/rules/publish_tally.hpp"
+#include "storage/amqp/field_table.hpp"
 
 namespace waybill::amqp {
 
@@ -312,16 +313,16 @@ task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
                         named("queue", key, scope_.client.vhost) +
                             " is a group of a topic: publish through the " + "exchange " +
                             std::string{topics_exchange} + ", or choose another name"};
-    const admin_call call = find_leaders_call{topic_of(scope_.client.vhost, key)};
-    const auto told = co_await scope_.all.sessions.ask(call);
+    const model::resolve_topic_request request{topic_of(scope_.client.vhost, key)};
+    const auto told = co_await scope_.all.sessions.ask(request);
     result<void> is_known;
-    if (!failure_in(told))
+    if (told)
       is_known = co_await scope_.all.out.look_up(topic_of(scope_.client.vhost, key));
-    else if (failure_in(told)->code == ec::unknown_topic)
+    else if (told.error().code == ec::unknown_topic)
       is_known = co_await scope_.all.at_home(
           scope_.all.queues.check_not_lost(topic_of(scope_.client.vhost, key)));
     else
-      is_known = *failure_in(told);
+      is_known = told.error();
     if (!is_known && retry_can_help(is_known.error().code) && has_no_way(*exchange))
       current_->refuse(is_known.error());
     co_return std::nullopt;

@@ -3,8 +3,8 @@
 // loop.
 #pragma once
 
-#include "actors/rules/amqp/confirm_window.hpp"
-#include "actors/rules/amqp/envelope.hpp"
+#include "net/amqp/rules/confirm_window.hpp"
+#include "net/amqp/rules/envelope.hpp"
 #include "net/amqp/scope.hpp"
 
 namespace waybill::amqp {

@@ -1,6 +1,7 @@
 // A queue that the node would delete stays as long as it owes dead letters to its exchange. For
 // clients it is gone all the same: it has no bindings, and its name can be declared again.
 #include "net/amqp/queue_desk.hpp"
+#include "net/model/calls.hpp"
 
 namespace waybill::amqp {
 
@@ -51,15 +52,14 @@ task<result<void>> queue_desk::replace_abandoned(queue_ptr abandoned, queue_reco
   if (!unbound || current(*abandoned) != abandoned)
     co_return unbound;
   // Its waiting messages were for the other connection alone. Later ones are the new queue's.
-  purge_topic_call purge{abandoned->topic, 0, {abandoned->group, message_offset{UINT64_MAX}, true}};
+  model::purge_topic_request purge{abandoned->topic, 0, abandoned->group,
+                                   message_offset{UINT64_MAX}, true};
   if (abandoned->owner) {
-    const admin_call look = purge;
-    const auto found = co_await ask(abandoned, look);
-    if (const auto* const why = failure_in(found); why && why->code != ec::unknown_topic)
-      co_return *why;
-    const auto* const waiting = std::get_if<purge_result>(&found);
-    purge.wish.before = waiting != nullptr ? waiting->before : message_offset{};
-    purge.wish.only_look = false;
+    const auto waiting = co_await ask(abandoned, purge);
+    if (!waiting && waiting.error().code != ec::unknown_topic)
+      co_return waiting.error();
+    purge.before = waiting ? waiting->before : message_offset{};
+    purge.dry_run = false;
   }
   wanted.topic_number = abandoned->topic_number;
   wanted.stage = queue_stage::ready;
@@ -74,14 +74,15 @@ task<result<void>> queue_desk::replace_abandoned(queue_ptr abandoned, queue_reco
   const auto made = current(wanted);
   if (!made)
     co_return result<void>{};
-  std::vector<admin_call> calls;
+  std::vector<model::any_request> calls;
+  const std::string nobody;
   if (abandoned->owner)
-    calls.emplace_back(purge);
+    calls.push_back(model::erased(purge));
   calls.push_back(policy_call(*made));
   for (const auto& each : calls) {
-    const auto response = co_await ask(made, each);
-    if (const auto* const why = failure_in(response); why && why->code != ec::unknown_topic)
-      co_return *why;
+    const auto response = co_await send(made, each, nobody);
+    if (!response && response.error().code != ec::unknown_topic)
+      co_return response.error();
   }
   co_return result<void>{};
 }

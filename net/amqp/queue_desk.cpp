@@ -1,9 +1,10 @@
 // Finding and making queues, and calls to their leaders. Deleting is in queue_removal.cpp.
 #include "net/amqp/queue_desk.hpp"
 
+#include "actors/admin/protocol_requests.hpp"
 #include "actors/coordination/cluster_records.hpp"
-#include "actors/rules/amqp/arguments.hpp"
 #include "net/amqp/queue_settings.hpp"
+#include "storage/amqp/arguments.hpp"
 
 namespace waybill::amqp {
 
@@ -11,13 +12,13 @@ namespace {
 
 constexpr milliseconds topic_awaited{10};
 
-bool is_refused_with(const client_answer& what, ec code) {
-  const auto* const why = failure_in(what);
-  return why && why->code == code;
+template <class Answer>
+bool is_refused_with(const result<Answer>& answer, ec code) {
+  return !answer && answer.error().code == code;
 }
 
 /// Release 0.1.0 would not read the record of such a queue, or would ignore what it asks.
-std::optional<failure> too_new_for(const node_context& node, const queue_terms& terms) {
+std::optional<failure> too_new_for(const frontend::node_services& node, const queue_terms& terms) {
   if (node.has_version(cluster_version_0_2))
     return std::nullopt;
   if (terms.is_stream)
@@ -49,7 +50,7 @@ bool discards_backlog(const queue_record& queue, const group_view& of) {
 } // namespace
 
 /// A group that was set up below cluster version 10 still lacks `fail_for`.
-std::string applied_mark(const queue_record& queue, const node_context& node) {
+std::string applied_mark(const queue_record& queue, const frontend::node_services& node) {
   return policy_digest(queue) + (node.has_version(cluster_version_0_2) ? "+" : "");
 }
 
@@ -58,7 +59,7 @@ std::string applied_mark(const queue_record& queue, const node_context& node) {
 queue_owner queue_desk::enters() {
   const std::lock_guard lock{connections_guard_};
   connections_.insert(++last_connection_);
-  return {bridge_.node().node, bridge_.node().process, last_connection_};
+  return {bridge_.node().name(), bridge_.node().process(), last_connection_};
 }
 
 void queue_desk::leaves(const queue_owner& who) {
@@ -73,8 +74,9 @@ bool queue_desk::is_connected(std::uint64_t connection) {
 
 task<queue_desk::life> queue_desk::life_of(queue_owner who) {
   const auto& here = bridge_.node();
-  if (who.node == here.node || !here.cluster.is_clustered)
-    co_return who.process == here.process&& is_connected(who.connection) ? life::alive : life::dead;
+  if (who.node == here.name() || !here.is_clustered())
+    co_return who.process == here.process() && is_connected(who.connection) ? life::alive
+                                                                            : life::dead;
   const auto found = co_await records_.get(node_key(who.node));
   if (!found || !records_.is_in_step()) // a backup names processes that have long ended
     co_return life::alive;
@@ -128,9 +130,9 @@ task<result<queue_ptr>> queue_desk::find_group(std::string vhost, std::string na
   if (record && record->version == 0)
     co_return queue_ptr{};
   if (!record) { // without the coordinator this node's knowledge counts
-    const admin_call call = find_leaders_call{parts->topic};
-    const auto known = co_await bridge_.persist(call);
-    if (failure_in(known))
+    const model::resolve_topic_request request{parts->topic};
+    const auto known = co_await bridge_.persist(request);
+    if (!known)
       co_return record.error();
   }
   co_return std::make_shared<const queue_record>(queue_record{.name = name,
@@ -142,15 +144,15 @@ task<result<queue_ptr>> queue_desk::find_group(std::string vhost, std::string na
 
 // ---- Making -------------------------------------------------------------------------------------
 
-admin_call queue_desk::policy_call(const queue_record& queue) const {
+model::any_request queue_desk::policy_call(const queue_record& queue) const {
   if (!queue.is_declared())
-    return set_group_call{queue.topic, queue.group, {}};
+    return model::erased(model::configure_group_request{queue.topic, queue.group, {}});
   if (queue.terms.is_stream)
-    return set_topic_call{queue.topic, {stream_retention_of(queue.terms)}};
-  auto change = group_update_of(queue.terms, bridge_.node().bounds);
+    return model::erased(model::set_topic_request{queue.topic, stream_retention_of(queue.terms)});
+  auto change = group_update_of(queue.terms, bridge_.node().bounds());
   if (!bridge_.node().has_version(cluster_version_0_2) && !queue.terms.fail_for)
     change.fail_for.reset(); // `apply_policy` adds it later
-  return set_group_call{queue.topic, queue.group, change};
+  return model::erased(model::configure_group_request{queue.topic, queue.group, change});
 }
 
 /// The record says first that it knows nothing, in case the policy is changed back after a crash.
@@ -181,26 +183,25 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
       co_return counted.error();
   }
   auto call = policy_call(*queue);
-  if (auto* const set = std::get_if<set_group_call>(&call);
-      set && queue->applied == policy_digest(*queue))
-    *set = {
-        set->topic, set->group,
-        fail_for_update_of(queue->terms, bridge_.node().bounds)}; // what an operator has set stays
-  auto told = co_await bridge_.persist(call);
-  const seek_target end{
-      .where = seek_target::kind::latest, .offset = {}, .only_look = true, .for_good = true};
-  const admin_call looking = seek_group_call{queue->topic, queue->group, 0, end};
-  if (ends_owing && !failure_in(told))
-    told = co_await bridge_.persist(looking);
-  if (const auto* const why = failure_in(told))
-    co_return *why;
+  if (!queue->terms.is_stream &&
+      queue->applied == policy_digest(*queue)) // an operator's settings stay
+    call = model::erased(model::configure_group_request{
+        queue->topic, queue->group, fail_for_update_of(queue->terms, bridge_.node().bounds())});
+  const auto set = co_await persist(call);
+  if (!set)
+    co_return set.error();
+  result<sought> end = sought{};
+  if (ends_owing)
+    end = co_await bridge_.persist(end_query_of(*queue));
+  if (!end)
+    co_return end.error();
   const auto now = current(*queue);
   if (!now)
     co_return changed;
   next = *now;
   next.applied = wanted;
   if (ends_owing && !now->terms.dead_letter_exchange)
-    next.owed_below = std::get<seek_result>(told).offset;
+    next.owed_below = end->offset;
   const auto written = co_await records_.write(key, to_text(next), write_wait::view);
   if (!written || !*written)
     co_return changed;
@@ -214,11 +215,11 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
 /// @errors `unknown_topic`, `topic_exists`
 task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   const auto& topic = wish.topic;
-  const admin_call call = describe_topic_call{topic};
-  const auto told = co_await bridge_.persist(call);
-  if (const auto* const why = failure_in(told))
-    co_return *why;
-  const auto& found = std::get<std::vector<topic_details>>(told).front();
+  const model::inspect_topic_request request{topic};
+  const auto described = co_await bridge_.persist(request);
+  if (!described)
+    co_return described.error();
+  const auto& found = *described;
   const auto& first = found.partitions.front();
   if (first.state != "leading")
     co_return failure{ec::not_leader, "the topic " + topic + " has no leader now; try again"};
@@ -300,21 +301,25 @@ task<result<void>> queue_desk::finish(queue_ptr queue, topic_maker maker) {
 /// for one gets the cluster's default, since one replica does not survive the loss of its node.
 task<result<topic_id>> queue_desk::make_topic(queue_ptr queue, topic_maker maker) {
   if (!maker)
-    maker = std::bind_front(&bridge::ask, &bridge_);
-  create_topic_call call{queue->topic, {}};
-  if (bridge_.node().cluster.is_clustered && queue->terms.replicas > 1)
-    call.wish.replicas = queue->terms.replicas;
+    maker = [this](model::any_request request) {
+      pending<model::any_answer> answer{bridge_.on()};
+      bridge_.admin()->ask(std::move(request), answer.callback());
+      return answer;
+    };
+  model::create_topic_request request{queue->topic, 1, {}, {}};
+  auto& replicas = request.replication.replicas;
+  if (bridge_.node().is_clustered() && queue->terms.replicas > 1)
+    replicas = queue->terms.replicas;
+  const model::resolve_topic_request finding{queue->topic};
   for (const auto until = bridge_.deadline();;) {
-    const admin_call making = call;
+    const auto making = model::erased(request);
     const auto made = co_await maker(making);
-    const auto* const why = failure_in(made);
-    if (why && why->code == ec::limit_reached && std::exchange(call.wish.replicas, 0) > 0)
+    if (is_refused_with(made, ec::limit_reached) && std::exchange(replicas, 0) > 0)
       continue;
-    if (why && why->code != ec::topic_exists && !retry_can_help(why->code))
-      co_return *why;
-    const admin_call finding = find_leaders_call{queue->topic};
-    const auto found = co_await bridge_.ask(finding);
-    if (const auto* const topic = std::get_if<topic_ptr>(&found)) {
+    if (!made && made.error().code != ec::topic_exists && !retry_can_help(made.error().code))
+      co_return made.error();
+    const auto topic = co_await bridge_.ask(finding);
+    if (topic) {
       // This node may still see the topic of an earlier queue, which another node has deleted.
       auto with_topic = std::make_shared<queue_record>(*queue);
       with_topic->topic_number = (*topic)->id;
@@ -339,11 +344,11 @@ task<result<void>> queue_desk::finish_creating(queue_ptr queue, topic_maker make
   if (!made)
     co_return made.error();
   const auto mark = applied_mark(*queue, bridge_.node());
-  const auto grouped = co_await bridge_.persist(policy_call(*queue));
+  const auto grouped = co_await persist(policy_call(*queue));
   if (!is_still_creating())
     co_return result<void>{};
-  if (const auto* const why = failure_in(grouped))
-    co_return *why;
+  if (!grouped)
+    co_return grouped.error();
   auto ready = *queue;
   ready.stage = queue_stage::ready;
   ready.topic_number = *made;
@@ -371,11 +376,12 @@ task<result<void>> queue_desk::note_consumer(queue_ptr queue) {
 
 // ---- Calls to the leader ------------------------------------------------------------------------
 
-task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
+task<model::any_answer> queue_desk::send(queue_ptr queue, model::any_request request,
+                                         std::string user) {
   if (queue->in_memory)
     co_return failure{ec::bad_argument, named(*queue) + " is exclusive, and has no topic"};
   for (const auto until = bridge_.deadline();;) {
-    auto told = co_await bridge_.persist(what);
+    auto told = co_await bridge_.persist(request, user);
     const bool lacks_group =
         is_refused_with(told, ec::unknown_group) && queue->is_declared() && !queue->terms.is_stream;
     if (!lacks_group && !is_refused_with(told, ec::unknown_topic))
@@ -391,7 +397,7 @@ task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
     if (bridge_.on().now() >= until)
       co_return failure{ec::timed_out, named(*queue) + " cannot be reached; try again"};
     if (lacks_group) // somebody has deleted the group alone
-      co_await bridge_.persist(policy_call(*queue));
+      (void)co_await persist(policy_call(*queue));
     co_await bridge_.sleep(topic_awaited);
   }
 }
@@ -399,20 +405,17 @@ task<client_answer> queue_desk::ask(queue_ptr queue, admin_call what) {
 task<result<group_count>> queue_desk::count(queue_ptr queue, count_wish wish) {
   if (const auto held = queue->in_memory ? memory_.find(*queue) : nullptr)
     co_return held->count(wish);
-  if (queue->in_memory && queue->owner->process == bridge_.node().process)
+  if (queue->in_memory && queue->owner->process == bridge_.node().process())
     co_return failure{ec::unknown_topic, "no " + named(*queue)};
   if (queue->in_memory)
     co_return group_count{}; // only its own node knows
   wish.group = queue->group;
-  const admin_call call = count_group_call{queue->topic, wish};
-  const auto told = co_await ask(queue, call);
+  const model::count_group_request request{queue->topic, wish};
+  const auto told = co_await ask(queue, request);
   if (is_refused_with(told, ec::unknown_group))
     co_return group_count{}; // its first consumer makes it
-  if (const auto* const why = failure_in(told))
-    co_return *why;
-  const auto counted = std::get<group_count>(told);
-  if (!counted.is_closed || !queue->is_declared())
-    co_return counted;
+  if (!told || !told->is_closed || !queue->is_declared())
+    co_return told;
   const auto destroyed = co_await destroy(queue); // whoever closed it has not come to its end
   if (!destroyed)
     co_return destroyed.error();

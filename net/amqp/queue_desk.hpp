@@ -18,12 +18,13 @@ void save_queue(const queue_record& queue, const std::vector<binding_record>& bi
                 topic_deletion& to);
 
 /// What `queue_record::applied` is once the queue's present policy is in effect.
-[[nodiscard]] std::string applied_mark(const queue_record& queue, const node_context& node);
+[[nodiscard]] std::string applied_mark(const queue_record& queue,
+                                       const frontend::node_services& node);
 
 class queue_desk {
 public:
   /// Asks for a topic in a client's name, so that its limits and the access log apply.
-  using topic_maker = std::function<pending<client_answer>(admin_call)>;
+  using topic_maker = std::function<pending<model::any_answer>(model::any_request)>;
 
   queue_desk(bridge& over, catalog& records, exchange_desk& exchanges)
       : bridge_{over}, records_{records}, exchanges_{exchanges} {}
@@ -56,7 +57,19 @@ public:
 
   /// Repeats a call about the queue's topic until its leader answers.
   /// @errors `unknown_topic`: the queue is gone
-  [[nodiscard]] task<client_answer> ask(queue_ptr queue, admin_call what);
+  [[nodiscard]] task<model::any_answer> send(queue_ptr queue, model::any_request request,
+                                             std::string user);
+  /// Likewise. @param user as for `admin_client::ask`
+  template <class Request>
+  [[nodiscard]] task<model::response<Request>> ask(queue_ptr queue, Request request,
+                                                   std::string user) {
+    return typed<typename Request::answer>(
+        send(std::move(queue), model::erased(std::move(request)), std::move(user)));
+  }
+  template <class Request>
+  [[nodiscard]] task<model::response<Request>> ask(queue_ptr queue, Request request) {
+    return ask(std::move(queue), std::move(request), {});
+  }
   [[nodiscard]] task<result<group_count>> count(queue_ptr queue, count_wish wish);
   /// Deletes a declared queue if the wish holds. Its leader decides that.
   /// @param deletion its cause and its user, for the trash
@@ -149,7 +162,10 @@ private:
   [[nodiscard]] task<std::uint64_t> count_rejected(queue_ptr queue, std::string consumers);
   /// True also if nobody can tell.
   [[nodiscard]] task<bool> holds_owed_letters(queue_ptr queue);
-  [[nodiscard]] admin_call policy_call(const queue_record& queue) const;
+  [[nodiscard]] model::any_request policy_call(const queue_record& queue) const;
+  [[nodiscard]] task<model::any_answer> persist(model::any_request request) {
+    return bridge_.persist(std::move(request), {});
+  }
 
   bridge& bridge_;
   catalog& records_;
@@ -163,7 +179,7 @@ private:
   std::optional<std::multimap<std::string, partition_id>> stored_; ///< read when first needed
   memory_queues memory_{bridge_.on().node()};
   limit_gauge memory_gauge_{bridge_.alarms(), "amqp.exclusive-bytes-max", "",
-                            near_limit{bridge_.node().bounds.amqp.exclusive_bytes_max}};
+                            near_limit{bridge_.node().bounds().amqp.exclusive_bytes_max}};
   std::set<entity_id> changing_; ///< queues in memory whose record is being written
   signal changed_{bridge_.on()}; ///< one of these writes has ended
   std::list<task<>> chores_;     ///< that no client waits for

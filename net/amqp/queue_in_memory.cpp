@@ -3,7 +3,7 @@
 // first binding, or once the queue has lasted: most such queues never reach the coordinator.
 #include "net/amqp/queue_desk.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
+#include "storage/amqp/arguments.hpp"
 
 namespace waybill::amqp {
 
@@ -72,7 +72,7 @@ task<result<bool>> queue_desk::write_in_memory(queue_record wish) {
 }
 
 std::optional<failure> queue_desk::refusal_in_memory() const {
-  const auto most = bridge_.node().bounds.partitions.topics_max;
+  const auto most = bridge_.node().bounds().partitions.topics_max;
   if (memory_.declared_count() < most)
     return std::nullopt;
   return failure{ec::limit_reached, "this node has as many exclusive queues in memory as "
@@ -99,9 +99,9 @@ task<result<void>> queue_desk::ensure_record(queue_ptr queue) {
 
 task<queue_desk::life> queue_desk::life_of_queue(queue_ptr queue) {
   const auto& owner = *queue->owner;
-  if (queue->in_memory && owner.process == bridge_.node().process && !memory_.find(*queue))
+  if (queue->in_memory && owner.process == bridge_.node().process() && !memory_.find(*queue))
     co_return life::dead;
-  if (const auto peer = bridge_.node().peers->find(owner.node);
+  if (const auto peer = bridge_.node().peers().find(owner.node);
       queue->in_memory && peer.process == owner.process && (peer.has_ended || peer.is_up()))
     co_return peer.has_ended ? life::dead : life::alive;
   co_return co_await life_of(owner);
@@ -109,7 +109,7 @@ task<queue_desk::life> queue_desk::life_of_queue(queue_ptr queue) {
 
 /// On another node only the record goes, and that node's `tick` follows it.
 task<result<close_verdict>> queue_desk::remove_from_memory(queue_ptr queue, close_wish wish) {
-  const bool is_here = queue->owner->process == bridge_.node().process;
+  const bool is_here = queue->owner->process == bridge_.node().process();
   if (!is_here && (wish.if_empty || wish.if_unused_for))
     co_return close_verdict::in_use;
   if (const auto outcome = memory_.close(*queue, wish); outcome != close_verdict::closed)

@@ -1,6 +1,10 @@
 // When each queue is looked at, and what a look does.
 #include "net/amqp/queue_keeper.hpp"
 
+#include "actors/admin/topic_requests.hpp"
+#include "actors/partition_bell.hpp"
+#include "storage/model/backoff.hpp"
+
 #include <algorithm>
 
 namespace waybill::amqp {
@@ -30,13 +34,13 @@ std::optional<T> earlier(std::optional<T> a, std::optional<T> b) {
 queue_keeper::queue_keeper(bridge& over, catalog& records, queue_desk& queues,
                            letter_forwarder& letters)
     : bridge_{over}, records_{records}, queues_{queues}, letters_{letters} {
-  over.node().bell.listen(
+  over.node().bell().listen(
       [this, post = over.on().make_poster()](const std::string& topic, message_offset from) {
         post([this, topic, from] { rung(topic, from); });
       });
 }
 
-queue_keeper::~queue_keeper() { bridge_.node().bell.listen({}); }
+queue_keeper::~queue_keeper() { bridge_.node().bell().listen({}); }
 
 // ---- When ---------------------------------------------------------------------------------------
 
@@ -109,7 +113,7 @@ task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of
     const auto found = co_await queues_.find(queue->vhost, queue->name);
     co_return found ? return_awaited : again_soon;
   }
-  const bool is_owned_here = queue->owner && queue->owner->node == bridge_.node().node;
+  const bool is_owned_here = queue->owner && queue->owner->node == bridge_.node().name();
   if (queue->stage != queue_stage::ready || is_owned_here) {
     const auto found = co_await queues_.find(queue->vhost, queue->name);
     if (!found)
@@ -129,15 +133,14 @@ task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of
 }
 
 task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, charge& of) {
-  const admin_call call = find_leaders_call{queue->topic};
-  const auto told = co_await bridge_.ask(call);
-  const auto* const topic = std::get_if<topic_ptr>(&told);
+  const model::resolve_topic_request request{queue->topic};
+  const auto topic = co_await bridge_.ask(request);
   if (!topic)
-    co_return retry_can_help(failure_in(told)->code) ? std::optional{again_soon} : std::nullopt;
+    co_return retry_can_help(topic.error().code) ? std::optional{again_soon} : std::nullopt;
   const auto& place = (*topic)->partitions.front();
-  if (!place.leader && !place.out_of_service)
+  if (!place.has_leader && !place.out_of_service)
     co_return again_soon; // the bell rings before the supervisor knows the leader
-  if (!bridge_.on().node().leads(place))
+  if (!place.is_led_here)
     co_return std::nullopt;
   const auto applied = co_await queues_.apply_policy(queue);
   const auto for_policy = applied ? std::nullopt : std::optional{again_soon};
@@ -162,10 +165,9 @@ task<std::optional<milliseconds>> queue_keeper::look_at_letters(queue_ptr queue,
     const auto left = co_await letters_.forward(queue, *from, of.reached);
     if (left && !of.waiting_letters) {
       const auto now = bridge_.on().now();
-      const auto pause = left->has_progress ? now - began : 2 * of.retry_pause;
-      of.retry_pause = left->meets_full_queue
-                           ? std::clamp(pause, letters_again_least, letters_again)
-                           : letters_again;
+      constexpr backoff pauses{letters_again_least, letters_again};
+      const auto last = left->has_progress ? (now - began) / 2 : of.retry_pause;
+      of.retry_pause = left->meets_full_queue ? pauses.after(last) : letters_again;
       of.retries_at = now + of.retry_pause;
       reason = left->reason;
     }

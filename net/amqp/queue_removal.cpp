@@ -2,10 +2,12 @@
 // is deleted by its id, so a slow deleter never takes a later queue of the same name.
 #include "net/amqp/queue_desk.hpp"
 
+#include "actors/admin/protocol_requests.hpp"
 #include "actors/coordination/cluster_records.hpp"
 #include "actors/coordination/known_topics.hpp"
-#include "actors/rules/amqp/deaths.hpp"
+#include "net/amqp/rules/deaths.hpp"
 #include "storage/model/trash.hpp"
+#include "storage/store.hpp"
 
 namespace waybill::amqp {
 
@@ -58,7 +60,7 @@ private:
 // ---- Deleted, or lost by the coordinator --------------------------------------------------------
 
 std::vector<topic_id> queue_desk::stored_topics(const std::string& name) {
-  const auto& data = *bridge_.node().data;
+  const auto& data = bridge_.node().data();
   if (!stored_) {
     stored_.emplace();
     for (const auto& [id, known] : known_topics(data))
@@ -83,9 +85,8 @@ task<result<void>> queue_desk::check_deleted(std::string topic, topic_id id) {
   const auto in_trash = co_await records_.get(topic_key(trash_topic_name(id)));
   if (!in_trash)
     co_return in_trash.error();
-  const admin_call finding = find_leaders_call{topic, id};
-  const auto told = co_await bridge_.ask(finding);
-  const auto* const renamed = std::get_if<topic_ptr>(&told);
+  const model::resolve_topic_request finding{topic, id};
+  const auto renamed = co_await bridge_.ask(finding);
   if (in_trash->version != 0 || (renamed && (*renamed)->name != topic))
     co_return result<void>{};
   const auto deleted = co_await records_.get(deleted_key(id));
@@ -110,8 +111,7 @@ task<result<void>> queue_desk::check_not_lost(std::string topic) {
 
 /// A single node keeps no record of a deletion, but has every topic in its own store.
 task<result<void>> queue_desk::check_not_lost(queue_ptr queue) {
-  if (bridge_.node().cluster.is_clustered && queue->is_declared() &&
-      queue->topic_number != topic_id())
+  if (bridge_.node().is_clustered() && queue->is_declared() && queue->topic_number != topic_id())
     co_return co_await check_deleted(queue->topic, queue->topic_number);
   co_return co_await check_not_lost(queue->topic);
 }
@@ -133,7 +133,7 @@ task<result<bool>> queue_desk::has_topic(queue_ptr queue) {
 task<bool> queue_desk::is_gone(queue_ptr queue) {
   if (queue->in_memory)
     co_return !memory_.find(*queue) &&
-        (queue->owner->node == bridge_.node().node || !current(*queue));
+        (queue->owner->node == bridge_.node().name() || !current(*queue));
   const auto known = co_await records_.catch_up();
   if (known != freshness::fresh)
     co_return false;
@@ -147,9 +147,8 @@ task<bool> queue_desk::is_gone(queue_ptr queue) {
     (void)co_await forget(queue);
     co_return true;
   }
-  const admin_call call = count_group_call{queue->topic, {queue->group}};
-  const auto told = co_await bridge_.ask(call);
-  const auto* const counted = std::get_if<group_count>(&told);
+  const model::count_group_request request{queue->topic, {queue->group}};
+  const auto counted = co_await bridge_.ask(request);
   if (!counted || !counted->is_closed)
     co_return false;
   if (queue->is_declared())
@@ -162,12 +161,11 @@ task<bool> queue_desk::is_gone(queue_ptr queue) {
 /// A client that rejects a message and deletes the queue expects the message at its dead-letter
 /// exchange. The leader's node is sending it there, or is removing what has expired.
 task<> queue_desk::await_letters(queue_ptr queue, std::uint64_t staying) {
-  const admin_call call = count_group_call{queue->topic, {queue->group}};
+  const model::count_group_request request{queue->topic, {queue->group}};
   const auto until = bridge_.deadline();
   auto fewer_at = bridge_.on().now();
   for (auto held = UINT64_MAX;;) {
-    const auto told = co_await bridge_.ask(call);
-    const auto* const counted = std::get_if<group_count>(&told);
+    const auto counted = co_await bridge_.ask(request);
     const auto now = bridge_.on().now();
     if (counted && counted->dead_held < std::exchange(held, counted->dead_held))
       fewer_at = now;
@@ -188,13 +186,12 @@ task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish,
   if (const auto now = records_.view().queue_of_topic(queue->topic); now && now->id != queue->id)
     co_return close_verdict::closed; // a new queue has taken its place, and its topic
   if (wish.if_empty || wish.if_unused_for || wish.if_no_letters) {
-    const admin_call call = close_partition_call{queue->topic, 0, wish, queue->topic_number};
-    const auto told = co_await ask(queue, call);
-    const auto* const why = failure_in(told);
-    if (why && why->code != ec::unknown_topic)
-      co_return *why;
-    if (!why && std::get<close_result>(told).verdict != close_verdict::closed)
-      co_return std::get<close_result>(told).verdict;
+    const model::close_queue_request request{queue->topic, wish, queue->topic_number};
+    const auto closed = co_await ask(queue, request);
+    if (!closed && closed.error().code != ec::unknown_topic)
+      co_return closed.error();
+    if (closed && closed->verdict != close_verdict::closed)
+      co_return closed->verdict;
   }
   const auto destroyed = co_await destroy(queue, deletion);
   if (!destroyed)
@@ -205,11 +202,9 @@ task<result<close_verdict>> queue_desk::remove(queue_ptr queue, close_wish wish,
 /// The dead letters that these consumers have rejected, up to the first one of another consumer.
 task<std::uint64_t> queue_desk::count_rejected(queue_ptr queue, std::string consumers) {
   std::uint64_t own = 0;
-  list_letters_call listing{queue->topic, queue->group, 0, {}, letters_listed_at_once, false};
+  model::read_dead_letters_request listing{queue->topic, queue->group, {}, letters_listed_at_once};
   for (const auto until = bridge_.deadline(); bridge_.on().now() < until;) {
-    const admin_call call = listing;
-    const auto told = co_await bridge_.ask(call);
-    const auto* const listed = std::get_if<letters_page>(&told);
+    const auto listed = co_await bridge_.ask(listing);
     if (!listed || !listed->more)
       break;
     for (const auto& each : *listed->letters) {
@@ -225,11 +220,9 @@ task<std::uint64_t> queue_desk::count_rejected(queue_ptr queue, std::string cons
 }
 
 task<bool> queue_desk::holds_owed_letters(queue_ptr queue) {
-  list_letters_call listing{queue->topic, queue->group, 0, {}, letters_listed_at_once, false};
+  model::read_dead_letters_request listing{queue->topic, queue->group, {}, letters_listed_at_once};
   for (const auto until = bridge_.deadline(); bridge_.on().now() < until;) {
-    const admin_call call = listing;
-    const auto told = co_await bridge_.ask(call);
-    const auto* const listed = std::get_if<letters_page>(&told);
+    const auto listed = co_await bridge_.ask(listing);
     if (!listed || !listed->more)
       co_return !listed;
     for (const auto& each : *listed->letters)
@@ -309,7 +302,7 @@ task<> queue_desk::note_declaration(queue_ptr queue) {
   if (!queue->auto_delete)
     co_return;
   const auto now = bridge_.on().now();
-  if (now - pruned_at_ >= bridge_.node().bounds.amqp.confirm_timeout) {
+  if (now - pruned_at_ >= bridge_.node().bounds().amqp.confirm_timeout) {
     std::erase_if(declared_at_, [this](const auto& each) { return each.second < pruned_at_; });
     pruned_at_ = now;
   }
@@ -336,14 +329,13 @@ task<result<void>> queue_desk::destroy(queue_ptr queue, topic_deletion deletion)
   if (!now)
     co_return result<void>{};
   save_queue(*now, records_.view().bindings_to(now->id), deletion);
-  const admin_call call = delete_topic_call{now->topic, now->topic_number, deletion};
+  const model::remove_topic_request request{now->topic, now->topic_number, deletion};
   for (const auto until = bridge_.deadline();;) {
-    const auto told = co_await bridge_.persist(call);
-    const auto* const why = failure_in(told);
-    if (!why)
+    const auto removed = co_await bridge_.persist(request);
+    if (removed)
       break;
-    if (why->code != ec::unknown_topic)
-      co_return *why;
+    if (removed.error().code != ec::unknown_topic)
+      co_return removed.error();
     const auto exists = co_await has_topic(now);
     if (exists && !*exists) {
       auto was_deleted = co_await check_not_lost(now->topic); // an adoption would bring it back

@@ -2,8 +2,8 @@
 // node stops in between, a declaration of the queue takes the topic over with its messages.
 #include "net/amqp/queue_restore.hpp"
 
-#include "actors/rules/amqp/saved_queue.hpp"
 #include "net/amqp/scope.hpp"
+#include "storage/amqp/saved_queue.hpp"
 
 namespace waybill::amqp {
 
@@ -11,7 +11,7 @@ namespace {
 
 /// The queue comes back without its connection, and as if it had had no consumer yet. Under another
 /// name or without its owner, bindings would only fill it with messages that nobody expects there.
-void prepare_return(saved_queue& saved, const deleted_topic_request& request) {
+void prepare_return(saved_queue& saved, const model::undelete_topic_request& request) {
   auto& queue = *saved.queue;
   const bool renames = !request.to.empty() && request.to != queue.name;
   if (renames || queue.owner)
@@ -27,10 +27,11 @@ void prepare_return(saved_queue& saved, const deleted_topic_request& request) {
   queue.restored = wall_now();
 }
 
-task<client_answer> ask_as(broker& all, frontend::client_context& client, admin_call request) {
-  const pending<client_answer> answer{all.on()};
-  client.ask(std::move(request), answer.callback());
-  co_return co_await answer;
+template <class Request>
+pending<model::response<Request>> ask_as(frontend::client_context& client, const Request& request) {
+  pending<model::response<Request>> answer{client.on()};
+  client.ask(request, answer.callback());
+  return answer;
 }
 
 /// The virtual host may have been deleted with its queues.
@@ -90,13 +91,13 @@ task<result<void>> queue_desk::restore(queue_record queue, std::vector<binding_r
 }
 
 task<result<restored_item>> restore_topic(broker& all, frontend::client_context& client,
-                                          deleted_topic_request request) {
-  const admin_call listing = list_trash_call{request.topic, true};
-  const auto listed = co_await ask_as(all, client, listing);
-  if (const auto* const why = failure_in(listed))
-    co_return *why;
+                                          model::undelete_topic_request request) {
+  const model::list_deleted_topics_request listing{request.topic};
+  const auto listed = co_await ask_as(client, listing);
+  if (!listed)
+    co_return listed.error();
   saved_queue saved;
-  for (const auto& each : std::get<trash_view>(listed).deleted)
+  for (const auto& each : *listed)
     if (each->id == request.id)
       saved = parse_saved(each->deletion->definitions);
   result<void> outcome;
@@ -107,10 +108,9 @@ task<result<restored_item>> restore_topic(broker& all, frontend::client_context&
   }
   if (!outcome)
     co_return outcome.error();
-  const admin_call restoring = restore_topic_call{request};
-  const auto response = co_await ask_as(all, client, restoring);
-  if (const auto* const why = failure_in(response))
-    co_return *why;
+  const auto response = co_await ask_as(client, request);
+  if (!response)
+    co_return response.error();
   const auto topic = request.to.empty() ? request.topic : request.to;
   if (saved.queue && !request.dry_run) {
     const std::string same_type;
@@ -123,7 +123,7 @@ task<result<restored_item>> restore_topic(broker& all, frontend::client_context&
     co_return failure{ec::in_doubt, "the messages are back in topic " + topic +
                                         ", but the queue is not: declare it and its bindings (" +
                                         outcome.error().detail + ")"};
-  const auto& held = *std::get<topic_ptr>(response)->deletion;
+  const auto& held = *(*response)->deletion;
   co_return restored_item{topic, held.messages, held.dead_letters};
 }
 

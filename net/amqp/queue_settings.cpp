@@ -12,13 +12,13 @@ constexpr milliseconds stream_kept_longest = std::chrono::days{36'500};
 
 } // namespace
 
-policy_update fail_for_update_of(const queue_terms& terms, const limits& bounds) {
-  policy_update change;
+policy_change fail_for_update_of(const queue_terms& terms, const limits& bounds) {
+  policy_change change;
   change.fail_for = terms.fail_for.value_or(bounds.amqp.fail_for);
   return change;
 }
 
-policy_update group_update_of(const queue_terms& terms, const limits& bounds) {
+policy_change group_update_of(const queue_terms& terms, const limits& bounds) {
   auto change = fail_for_update_of(terms, bounds);
   change.lease = std::min(queue_lease, bounds.delivery.lease_max);
   change.delay = terms.retry_delay;
@@ -35,10 +35,14 @@ policy_update group_update_of(const queue_terms& terms, const limits& bounds) {
   return change;
 }
 
-retention_update stream_retention_of(const queue_terms& terms) {
+retention_change stream_retention_of(const queue_terms& terms) {
   return {.keep = terms.stream_age.value_or(stream_kept_longest),
           .age = terms.stream_age.value_or(milliseconds{0}),
           .bytes = terms.stream_bytes.value_or(0)};
+}
+
+model::seek_group_request end_query_of(const queue_record& queue) {
+  return {queue.topic, queue.group, 0, std::nullopt, seek_to{seek_to::kind::latest}, true};
 }
 
 } // namespace waybill::amqp

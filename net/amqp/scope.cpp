@@ -33,11 +33,11 @@ void client_scope::note(const std::string& what, const verdict& outcome) const {
 /// If the client has gone, no answer comes; the step that waits for it is cancelled then.
 queue_desk::topic_maker client_scope::topic_maker() const {
   return [weak = user().weak_from_this(), &here = all.on(),
-          &home = all.at_home.get()](const admin_call& request) {
-    pending<client_answer> told{home};
+          &home = all.at_home.get()](const model::any_request& request) {
+    pending<model::any_answer> told{home};
     here.post([weak, &home, request, told] {
       if (const auto client = weak.lock())
-        client->ask(request, [&home, told](const client_answer& answer) {
+        client->ask(request, [&home, told](const model::any_answer& answer) {
           home.post([told, answer] { told.give(answer); });
         });
     });

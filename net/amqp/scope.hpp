@@ -1,10 +1,10 @@
 // What the parts of one connection share, and what the parts of one channel share. On the loop.
 #pragma once
 
-#include "actors/rules/amqp/methods.hpp"
 #include "net/amqp/broker.hpp"
 #include "net/amqp/ignored_acks.hpp"
 #include "net/amqp/open_calls.hpp"
+#include "net/amqp/rules/methods.hpp"
 #include "net/frontend/connection.hpp"
 
 namespace waybill::amqp {

@@ -16,10 +16,10 @@ constexpr milliseconds subscribe_again{20};
 constexpr std::size_t consumer_name_bytes = 200;
 constexpr offset_range every_offset{message_offset{}, message_offset{UINT64_MAX}};
 
-/// One error code stands for an exclusive consumer, and for a group that Kafka's clients have.
-refusal refusal_to_join(const std::string& whose, const failure& why) {
-  const bool is_of_kafka = why.detail.find("--kind") != std::string::npos;
-  return {reply::access_refused, is_of_kafka ? why.detail : whose + " in exclusive use"};
+/// The other cause of `not_allowed` is a group that Kafka's clients have.
+refusal refusal_to_join(const queue_record& queue, const failure& why) {
+  const bool is_exclusive = why.remedy == failure_remedy::wait || queue.terms.single_active;
+  return {reply::access_refused, is_exclusive ? named(queue) + " in exclusive use" : why.detail};
 }
 
 } // namespace
@@ -43,10 +43,10 @@ std::string subscription::consumer_name() const {
   return name.substr(0, consumer_name_bytes);
 }
 
-pending<result<frontend::subscription_info>> subscription::subscribe() {
+pending<result<subscription_info>> subscription::subscribe() {
   const auto asked = wanted();
   granted_ = is_paused_ ? credit{} : asked;
-  pending<result<frontend::subscription_info>> answer{bridge_.on()};
+  pending<result<subscription_info>> answer{bridge_.on()};
   source_ = open_source(
       scope_.client, terms_.queue,
       {id_,
@@ -62,7 +62,7 @@ pending<result<frontend::subscription_info>> subscription::subscribe() {
        {terms_.filter, terms_.queue->terms.is_stream ? stream_group_expires : milliseconds{0},
         false, terms_.priority}},
       {bridge_.timeout(), scope_.client.deliveries, prefetch_}, *this,
-      [this, answer](const result<frontend::subscription_info>& opened) {
+      [this, answer](const result<subscription_info>& opened) {
         if (opened) // before the first delivery
           lease_ = opened->lease;
         answer.give(opened);
@@ -80,7 +80,7 @@ task<verdict> subscription::open(std::uint32_t prefetch) {
       co_return std::nullopt;
     const auto code = told.error().code;
     if (code == ec::not_allowed && scope_.client.user().may(needed))
-      co_return refusal_to_join(whose, told.error());
+      co_return refusal_to_join(*terms_.queue, told.error());
     bool has_gone = false;
     if (code == ec::unknown_topic)
       has_gone = co_await scope_.all.at_home(scope_.all.queues.is_gone(terms_.queue));

@@ -90,7 +90,7 @@ private:
   void leases_ended(std::uint32_t partition) override;
   void ended(const failure& why) override;
 
-  [[nodiscard]] pending<result<frontend::subscription_info>> subscribe();
+  [[nodiscard]] pending<result<subscription_info>> subscribe();
   [[nodiscard]] std::string consumer_name() const;
   /// Counts a call for the channel, until the result is called with its outcome.
   [[nodiscard]] frontend::callback<result<void>>

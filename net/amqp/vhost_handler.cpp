@@ -1,10 +1,10 @@
 // Each host and each policy is one record. A write that meets another's looks at the view again.
 #include "net/amqp/vhost_handler.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/deaths.hpp"
-#include "actors/rules/amqp/field_table.hpp"
 #include "actors/rules/cluster_version.hpp"
+#include "net/amqp/rules/deaths.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <algorithm>
 

@@ -48,7 +48,7 @@ json parse_body(std::string_view bytes) {
       throw bad_argument("the body is not valid JSON: " + step.error().detail);
   check_shape(text);
   try {
-    return json::parse(text);
+    return parse_json(text);
   } catch (const json::parse_error& e) {
     throw bad_argument("the body is not valid JSON in UTF-8: error at byte " +
                        std::to_string(e.byte));

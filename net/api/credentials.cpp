@@ -86,7 +86,7 @@ login_request login_of(const http::request& what) {
 
 http::answer refusal_of(const login_refused& why) {
   auto told =
-      (why.told.code == ec::not_allowed ? problem{401, why.told} : problem{why.told}).answer();
+      (why.told.code == ec::not_allowed ? problem{401, why.told} : problem{why.told}).refusal();
   if (why.is_guess)
     told.delay = login_desk::guess_takes;
   return told;

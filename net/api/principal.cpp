@@ -1,6 +1,7 @@
 // Each administrative call is a request of its own to the frontend.
 #include "net/api/principal.hpp"
 
+#include "actors/admin/call_row.hpp"
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "net/admin/blocking_api.hpp"
@@ -59,7 +60,15 @@ admin_api& principal::administration() {
         [this](model::any_request request, model::answer_handler handler) {
           if (auto why = login_error(node_, who()))
             return handler(*std::move(why));
-          node_.requests->ask(login_, std::move(request), std::move(handler));
+          if (!may_change(request))
+            return node_.requests->ask(login_, std::move(request), std::move(handler));
+          ++*changes_;
+          node_.requests->ask(login_, std::move(request),
+                              [changes = changes_, handler](model::any_answer answer) {
+                                if (!answer && answer.error().effect == request_effect::not_applied)
+                                  --*changes;
+                                handler(std::move(answer));
+                              });
         },
         frontend::request_timeout);
   return *admin_;

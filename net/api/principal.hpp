@@ -6,6 +6,8 @@
 #include "net/client/client.hpp"
 #include "net/frontend/client_login.hpp"
 
+#include <atomic>
+
 namespace waybill {
 class registered_connection;
 }
@@ -29,6 +31,10 @@ public:
   /// Its calls block, and wait 10 s at most for a leader. The frontend checks each against the
   /// user's current grants and limits. One thread at a time, also after the request.
   [[nodiscard]] admin_api& administration();
+  /// Of all calls that were made through `administration`.
+  [[nodiscard]] request_effect effect() const {
+    return *changes_ > 0 ? request_effect::unknown : request_effect::not_applied;
+  }
 
 private:
   void read_user();
@@ -38,6 +44,9 @@ private:
   table_ptr users_;
   const user* record_ = nullptr;     ///< in `users_`
   std::unique_ptr<admin_api> admin_; ///< null until it is needed
+  /// The calls that may have changed something. Their answers come on other threads.
+  const std::shared_ptr<std::atomic<std::size_t>> changes_ =
+      std::make_shared<std::atomic<std::size_t>>();
 };
 using principal_ptr = std::shared_ptr<principal>;
 

@@ -61,15 +61,16 @@ meaning meaning_of(ec code) {
 } // namespace
 
 problem::problem(const failure& why, json more)
-    : runtime_error{why.detail}, code_{why.code}, status_{meaning_of(why.code).status},
-      more_(std::move(more)) {}
+    : runtime_error{why.detail}, code_{why.code}, remedy_{why.remedy},
+      status_{meaning_of(why.code).status}, more_(std::move(more)) {}
 
 problem::problem(unsigned status, const failure& why) : problem{why} { status_ = status; }
 
 json problem::object() const {
   const std::string code{to_string(code_)};
   auto made = json_of(problem_answer{"/errors/" + code, meaning_of(code_).title, status_, code,
-                                     retry_can_help(code_), what()});
+                                     retry_can_help(code_), what(), to_string(effect_),
+                                     to_string(remedy_)});
   made.update(more_);
   return made;
 }
@@ -91,7 +92,7 @@ problem current_problem() {
   } catch (const problem& e) {
     return e;
   } catch (const client_error& e) {
-    return problem{{e.code(), e.what()}};
+    return problem{e.as_failure()};
   } catch (const std::exception& e) {
     return problem{{ec::internal, e.what()}};
   }

@@ -17,11 +17,20 @@ public:
   problem(unsigned status, const failure& why);
 
   void add(const json& more) { more_.update(more); }
+  /// A request may make many calls, so the effect is `unknown` until its handler knows better.
+  problem& with_effect(request_effect effect) {
+    effect_ = effect;
+    return *this;
+  }
   [[nodiscard]] json object() const;
   [[nodiscard]] http::answer answer() const;
+  /// The answer to a request that has not been started.
+  [[nodiscard]] http::answer refusal() { return with_effect(request_effect::not_applied).answer(); }
 
 private:
   ec code_;
+  request_effect effect_ = request_effect::unknown;
+  failure_remedy remedy_;
   unsigned status_;
   json more_;
 };

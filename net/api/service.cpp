@@ -34,11 +34,14 @@ problem no_room() {
       {ec::overloaded, "too many requests of this kind are waiting on this node; try again"}};
 }
 
-http::answer answer_of(const std::function<reply()>& make) {
+http::answer answer_of(reply made) {
+  return {made.status, shared_bytes{made.bytes ? *std::move(made.bytes) : json_line(made.object)},
+          made.type, std::move(made.headers)};
+}
+
+http::answer answer_or_problem(const std::function<reply()>& make) {
   try {
-    auto made = make();
-    return {made.status, shared_bytes{made.bytes ? *std::move(made.bytes) : json_line(made.object)},
-            made.type, std::move(made.headers)};
+    return answer_of(make());
   } catch (const std::exception&) {
     return current_problem().answer();
   }
@@ -90,7 +93,7 @@ std::variant<routed, std::string> route_of(const http::request& what) {
 }
 
 http::answer wrong_method(const std::string& methods) {
-  auto told = problem{405, {ec::bad_argument, "this path allows " + methods}}.answer();
+  auto told = problem{405, {ec::bad_argument, "this path allows " + methods}}.refusal();
   told.headers.emplace_back("Allow", methods);
   return told;
 }
@@ -104,8 +107,10 @@ void check_line(const node_parts& node, const http::request& what) {
                                             std::to_string(node.bounds.net.batch_bytes_max) +
                                             " bytes (net.batch-bytes-max): send it in parts"}};
   if (what.body_state == http::body_is::without_room)
-    throw problem{{ec::overloaded, "the messages waiting in this node's memory have reached what "
-                                   "memory.bytes-max allows; try again later"}};
+    throw problem{{ec::overloaded,
+                   "the messages waiting in this node's memory have reached what "
+                   "memory.bytes-max allows; try again later",
+                   request_effect::not_applied, failure_remedy::wait}};
   if (what.header("content-type").starts_with("multipart/form-data"))
     throw problem{
         415,
@@ -160,7 +165,7 @@ struct service::impl {
     check_line(node, *what);
     const auto go_on = [way = way, what, where, then](const std::optional<client_login>& as) {
       if (!way->run([&](impl& i) { i.dispatch(what, where, as, then); }))
-        then(no_room().answer());
+        then(no_room().refusal());
     };
     if (where.to->is_open)
       return go_on(std::nullopt);
@@ -172,7 +177,7 @@ struct service::impl {
     check_line(node, *what);
     log_in(what, then, [way = way, what, then](const client_login& as) {
       if (!way->add(lane::asking, [what, then, as](impl& i) { then(i.run_management(*what, as)); }))
-        then(no_room().answer());
+        then(no_room().refusal());
     });
   }
 
@@ -197,7 +202,7 @@ struct service::impl {
 
   void enqueue(lane where, const http::answerer& then, std::function<void()> job) {
     if (!lanes.at(static_cast<std::size_t>(where)).add(std::move(job)))
-      then(no_room().answer());
+      then(no_room().refusal());
   }
 
   /// After the login. Does not block.
@@ -214,7 +219,7 @@ struct service::impl {
         try {
           code.start(*c, respond);
         } catch (const std::exception&) {
-          then(current_problem().answer());
+          then(current_problem().refusal());
         }
       };
       if (!allows(c->by()->grants(),
@@ -225,7 +230,7 @@ struct service::impl {
       else
         start();
     } catch (const std::exception&) {
-      then(current_problem().answer());
+      then(current_problem().refusal());
     }
   }
 
@@ -233,7 +238,7 @@ struct service::impl {
   [[nodiscard]] responder responder_to(const request_ptr& what, const http::answerer& then) const {
     return [way = way, what, then](std::uint64_t bytes, std::function<reply()> format) {
       const auto make = [kept = std::make_shared<std::function<reply()>>(std::move(format))] {
-        return answer_of(*kept);
+        return answer_or_problem(*kept);
       };
       if (bytes <= inline_bytes_max ||
           !way->add(lane::board, [then, make](impl&) { then(make()); }))
@@ -253,8 +258,10 @@ struct service::impl {
 
   http::answer run(const http::request& what, const routed& where,
                    const std::optional<client_login>& as) {
+    principal_ptr by;
     try {
-      call c{node, what, where, as ? principal_of(*as) : nullptr};
+      by = as ? principal_of(*as) : nullptr;
+      call c{node, what, where, by};
       if (where.to->id == live_operation)
         return watch(c, *as);
       const auto& code = endpoint_of(*where.to);
@@ -262,9 +269,11 @@ struct service::impl {
       if (const auto format = where.to->columns.empty() ? list_format::page : format_of(c);
           format != list_format::page)
         return whole_list(c, *where.to, format, *as);
-      return answer_of([&] { return code.serve(c); });
+      return answer_of(code.serve(c));
     } catch (const std::exception&) {
-      return current_problem().answer();
+      return current_problem()
+          .with_effect(by ? by->effect() : request_effect::not_applied)
+          .answer();
     }
   }
 
@@ -371,12 +380,12 @@ std::optional<http::answer> answer_at_door(const http::request& what) {
     return problem{
         {ec::not_allowed,
          "requests from a page of another origin are refused: open this node's own console"}}
-        .answer();
+        .refusal();
   return std::nullopt;
 }
 
 http::answer not_serving(const std::string& standing) {
-  return problem{{ec::stopping, standing}}.answer();
+  return problem{{ec::stopping, standing}}.refusal();
 }
 
 service::service(node_parts node)
@@ -401,7 +410,7 @@ void service::serve(std::shared_ptr<const http::request> what, http::answerer th
     then = route_answerer{std::move(then), where->to->path, !is_from_browser(*what)};
     impl_->admit(what, *where, then);
   } catch (const std::exception&) {
-    then(current_problem().answer());
+    then(current_problem().refusal());
   }
 }
 

@@ -13,5 +13,5 @@ target_link_libraries(waybill_client
   PUBLIC waybill_options waybill_nouns
   PRIVATE waybill_tls waybill_wire waybill_format CapnProto::capnp-rpc CapnProto::kj-async)
 waybill_units(waybill_client
-  HOT producer "^(batch|kept_messages|local_queue|own_books|producer|wire_values)"
-  HOT consumer "^(consume|core|link[.]|node_links|traffic)")
+  HOT messages "^(batch|kept_messages|local_queue|own_books|producer|wire_values)"
+  HOT messages "^(consume|core|link[.]|node_links|traffic)")

@@ -67,7 +67,7 @@ restored_item restore_in_steps(admin_api& api, model::restore_item_request reque
   while (step.has_more &&
          (count == 0 || all.may_repeat || all.messages + all.dead_letters < count)) {
     request.from = step.next;
-    step = ask(api, request);
+    step = ask_further(api, request);
     all.messages += step.done.messages;
     all.dead_letters += step.done.dead_letters;
   }

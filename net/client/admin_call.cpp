@@ -65,8 +65,10 @@ private:
 
   void expire(milliseconds span) {
     auto* net = core_->net();
-    if (is_refused_)
-      return settle(failure{last_.code, last_.detail + " (retried for " + span_text(span) + ")"});
+    if (is_refused_) {
+      last_.detail += " (retried for " + span_text(span) + ")";
+      return settle(last_);
+    }
     auto why = last_.detail;
     if (why.empty() && net)
       why = net->trouble();
@@ -93,6 +95,7 @@ private:
     is_refused_ = false;
     const auto id = ++asking_;
     was_repeated_ = std::exchange(was_asked_, true);
+    ++open_attempts_;
     net->tasks().add(ask_(net->session())
                          .then([self = this->shared_from_this(),
                                 id](received_answer&& a) { self->answered(id, kj::mv(a)); },
@@ -107,6 +110,8 @@ private:
     auto* net = core_->net();
     if (net)
       net->heard();
+    if (!a.value && a.value.error().effect == request_effect::not_applied)
+      --open_attempts_;
     if (id != asking_ || is_settled_)
       return;
     if (a.value || !a.retry || !net) {
@@ -130,6 +135,10 @@ private:
     const auto self = this->shared_from_this(); // the link drops its reference below
     if (auto* net = core_->net())
       net->remove(*this);
+    if (!outcome && open_attempts_ > 0)
+      outcome = perhaps_applied(outcome.error());
+    else if (!outcome)
+      outcome = not_applied(outcome.error());
     promised_.set_value({std::move(outcome), was_repeated_});
   }
 
@@ -140,6 +149,7 @@ private:
   ask ask_;
   std::promise<model::call_outcome> promised_;
   std::uint64_t asking_ = 0;
+  std::uint32_t open_attempts_ = 0; ///< that may have taken effect
   bool was_asked_ = false, was_repeated_ = false;
   bool is_refused_ = false; ///< the node refused with `last_`, and may be asked again
   bool is_settled_ = false;

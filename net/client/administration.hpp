@@ -26,13 +26,20 @@ struct call_outcome;
 /// The exception that every call of the library throws.
 class client_error : public std::runtime_error {
 public:
-  explicit client_error(failure why) : std::runtime_error{why.detail}, code_{why.code} {}
+  explicit client_error(failure why)
+      : std::runtime_error{why.detail}, code_{why.code}, effect_{why.effect}, remedy_{why.remedy} {}
   /// The kind of error, for programs. `retry_can_help(code())` says whether a retry may succeed.
   /// For a log, `to_string(code())` or writing the code to a stream gives a word.
   [[nodiscard]] ec code() const noexcept { return code_; }
+  /// Of the whole call, with the library's repeats.
+  [[nodiscard]] request_effect effect() const noexcept { return effect_; }
+  [[nodiscard]] failure_remedy remedy() const noexcept { return remedy_; }
+  [[nodiscard]] failure as_failure() const { return {code_, what(), effect_, remedy_}; }
 
 private:
   ec code_;
+  request_effect effect_;
+  failure_remedy remedy_;
 };
 
 /// Every call blocks, may be made from any thread, and throws `client_error`.

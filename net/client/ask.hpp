@@ -25,4 +25,12 @@ typename Request::answer ask(admin_api& api, Request request) {
       answer_or_throw(api.send(model::erased(std::move(request))).answer));
 }
 
+/// As `ask`, for a request that continues what an earlier one has done.
+template <class Request>
+typename Request::answer ask_further(admin_api& api, Request request) {
+  const auto answer = api.send(model::erased(std::move(request))).answer;
+  return answer_as<typename Request::answer>(
+      answer_or_throw(answer ? answer : perhaps_applied(answer.error())));
+}
+
 } // namespace waybill

@@ -47,7 +47,7 @@ private:
     } catch (const client_error& e) {
       if (!retry_can_help(e.code()))
         throw;
-      trouble = failure{e.code(), e.what()};
+      trouble = e.as_failure();
     }
   }
 

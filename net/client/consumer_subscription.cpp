@@ -2,6 +2,7 @@
 #include "net/client/consumer_impl.hpp"
 
 #include "net/client/wire_values.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <kj/debug.h>
 
@@ -15,7 +16,7 @@ using client_parts::wire_failure;
 
 namespace {
 
-constexpr milliseconds resubscribe_pause_max{2'000};
+constexpr backoff resubscribe_pauses{client_parts::look_again, milliseconds{2'000}};
 constexpr milliseconds subscribe_timeout{10'000};
 constexpr std::uint64_t lease_ms_max = 365ull * 24 * 3'600'000;
 
@@ -215,7 +216,7 @@ void consumer::impl::group_created(const std::vector<std::uint32_t>& partitions)
 
 void consumer::impl::subscribe_later() {
   subscribe_at_ = steady_clock::now() + pause_;
-  pause_ = std::min(pause_ * 2, resubscribe_pause_max);
+  pause_ = resubscribe_pauses.after(pause_);
   waker_->at(*subscribe_at_);
 }
 
@@ -269,7 +270,7 @@ void consumer::impl::subscription_refused(const failure& why, bool retry) {
     const std::lock_guard lock{mutex_};
     last_refusal_ = gone_why_ = why;
   }
-  if (client_parts::is_searching(why.code))
+  if (client_parts::is_searching(why))
     pause_ = pause_first;
   if (retry)
     subscribe_later();

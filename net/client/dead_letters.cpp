@@ -44,7 +44,7 @@ model::moved_dead_letters move_letters(admin_api& api, Request request,
     const auto now = offsets.first(std::min(offsets.size(), offsets_of_a_call));
     offsets = offsets.subspan(now.size());
     letters_of(request).offsets.assign(now.begin(), now.end());
-    const auto moved = ask(api, request);
+    const auto moved = all.removed.empty() ? ask(api, request) : ask_further(api, request);
     append(all.removed, moved.removed);
     append(all.offsets, moved.offsets);
     append(all.partitions, moved.partitions);

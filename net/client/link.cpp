@@ -4,6 +4,7 @@
 #include "net/client/node_search.hpp"
 #include "net/client/wire_values.hpp"
 #include "net/plain_words.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <kj/debug.h>
 
@@ -15,8 +16,7 @@
 namespace waybill::client_parts {
 namespace {
 
-constexpr milliseconds pause_first{50};
-constexpr milliseconds pause_max{2'000};
+constexpr backoff connect_pauses{milliseconds{50}, milliseconds{2'000}};
 /// A session that ended sooner, and answered nothing, is no success: the next attempt waits longer.
 constexpr milliseconds short_session{1'000};
 /// The interval between looks at a node. The silence before a probe, shorter while a user waits.
@@ -26,8 +26,7 @@ constexpr milliseconds silence_when_waiting{1'000};
 constexpr milliseconds silence_when_idle{5'000};
 constexpr milliseconds probe_patience{2'000};
 /// The least stay with a node that cannot help either; doubles after each such node.
-constexpr milliseconds stay_first{500};
-constexpr milliseconds stay_max{30'000};
+constexpr backoff stays{milliseconds{500}, milliseconds{30'000}};
 constexpr milliseconds learn_nodes_every{30'000};
 
 std::string why_not(const kj::Exception& e) {
@@ -54,7 +53,7 @@ node_limits sane(wire::Limits::Reader told) {
 
 link::link(core& owner, kj::Network& network, kj::Timer& timer, destination to)
     : core_{owner}, network_{network}, timer_{timer}, tasks_{*this}, to_{std::move(to)},
-      pause_{pause_first} {
+      pause_{connect_pauses.first} {
   if (!is_to_one_node() && core_.options.learns_nodes && !core_.options.is_in_node)
     search_ = std::make_unique<node_search>(core_, network_, *this);
 }
@@ -189,7 +188,7 @@ void link::attempt_failed(const std::string& why) {
   milliseconds rest{0};
   if (++failed_in_a_row_ % to_.servers.size() == 0) {
     rest = pause_;
-    pause_ = std::min(pause_ * 2, pause_max);
+    pause_ = connect_pauses.after(pause_);
   }
   tasks_.add(timer_.afterDelay(to_kj(rest)).then([this] {
     looking_ = false;
@@ -216,7 +215,7 @@ void link::try_others(const std::string& why) {
   if (!is_up() || now < left_at_ + stay_)
     return;
   const bool was_of_use = now - left_at_ > 4 * stay_; // else this node was left as soon as allowed
-  stay_ = was_of_use ? stay_first : std::min(stay_ * 2, stay_max);
+  stay_ = was_of_use ? stays.first : stays.after(stay_);
   left_at_ = now;
   if (to_.servers.size() > 1 || session_->is_learned)
     drop(why);
@@ -232,7 +231,7 @@ void link::lost(std::uint64_t number, const std::string& why) {
   core_.log("lost the connection to " + trouble_ + (has_ended_ ? "" : "; retrying"));
   told_trouble_ = true;
   if (was_heard_ || steady_clock::now() - up_since_ >= short_session)
-    pause_ = pause_first;
+    pause_ = connect_pauses.first;
   // The parts end in a separate event, because the present event may be one of theirs.
   tasks_.add(kj::evalLater([gone = kj::mv(session_)]() mutable { gone = nullptr; }));
   session_ = nullptr;
@@ -243,7 +242,7 @@ void link::lost(std::uint64_t number, const std::string& why) {
     looking_ = false;
     look();
   }));
-  pause_ = std::min(pause_ * 2, pause_max);
+  pause_ = connect_pauses.after(pause_);
   if (search_)
     search_->begin();
   tasks_.add(kj::evalLater([this, down] {

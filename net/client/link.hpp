@@ -20,9 +20,8 @@
 namespace waybill::client_parts {
 
 /// True if another node must be asked, now or soon. Looking for a leader counts as no attempt.
-[[nodiscard]] constexpr bool is_searching(ec code) {
-  return code == ec::not_leader || code == ec::partition_offline || code == ec::stopping ||
-         code == ec::unreachable;
+[[nodiscard]] inline bool is_searching(const failure& why) {
+  return why.remedy == failure_remedy::find_leader || why.remedy == failure_remedy::reconnect;
 }
 /// The pause before such a look, or a resend in order. It never grows: a new leader comes quickly.
 inline constexpr milliseconds look_again{50};

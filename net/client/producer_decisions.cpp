@@ -219,9 +219,8 @@ void producer::impl::decisions_failed(decision_list sent, const failure& why) {
     return settle_decisions(std::move(sent), why);
   auto& d = decision_lanes_[sent.front().prepared.partition];
   d.trouble = why;
-  d.retry_at =
-      steady_clock::now() +
-      (client_parts::is_searching(why.code) ? client_parts::look_again : options_.retry.interval);
+  d.retry_at = steady_clock::now() + (client_parts::is_searching(why) ? client_parts::look_again
+                                                                      : options_.retry.interval);
   const auto place =
       std::ranges::lower_bound(d.waiting, sent.front().deadline, {}, &pending_decision::deadline);
   d.waiting.insert(place, std::make_move_iterator(sent.begin()),
@@ -230,8 +229,10 @@ void producer::impl::decisions_failed(decision_list sent, const failure& why) {
 
 /// As for batches, `flush` returns only after the callbacks.
 void producer::impl::settle_decisions(decision_list some, const result<void>& outcome) {
+  // A decision may have been sent before, without an answer.
+  const auto reported = outcome ? outcome : perhaps_applied(outcome.error());
   for (auto& each : some)
-    guarded([&] { each.done(outcome, kept_.take(each.prepared)); });
+    guarded([&] { each.done(reported, kept_.take(each.prepared)); });
   const std::lock_guard lock{mutex_};
   waiting_decisions_ -= some.size();
   for (const auto& each : some)

@@ -33,6 +33,7 @@
 #include "net/client/kept_messages.hpp"
 #include "net/client/link.hpp"
 #include "net/client/waiting.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <condition_variable>
 #include <deque>
@@ -107,13 +108,13 @@ private:
     std::uint64_t under_way = 0; ///< 0: none
     steady_time next{};          ///< not before
     milliseconds pause = client_parts::look_again;
-    static constexpr milliseconds pause_max{2'000};
+    static constexpr backoff pauses{client_parts::look_again, milliseconds{2'000}};
     [[nodiscard]] bool may_begin(steady_time now) const { return under_way == 0 && next <= now; }
-    void failed(steady_time now, ec why) {
+    void failed(steady_time now, const failure& why) {
       under_way = 0;
       next = now + pause;
       if (!client_parts::is_searching(why))
-        pause = std::min(pause * 2, pause_max);
+        pause = pauses.after(pause);
     }
   };
 
@@ -296,7 +297,7 @@ private:
   }
   void release(const client_parts::outgoing_batch& b);
   void count_out(const client_parts::outgoing_batch& b);
-  void settle_failed(const batch_handle& b, const failure& why, bool is_alarm);
+  void settle_failed(const batch_handle& b, failure why, bool is_alarm);
 
   const std::shared_ptr<client_parts::core> core_;
   std::shared_ptr<client_parts::lifeline> line_;

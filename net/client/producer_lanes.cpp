@@ -330,7 +330,7 @@ void producer::impl::answered(const batch_handle& b, std::uint64_t send_id,
       {ec::internal, "the node sent a type of response that this library does not know"}, true};
   if (outcome.which() == wire::PublishOutcome::ERROR)
     refusal = client_parts::to_failure(outcome.getError());
-  if (is_surely_not_taken(refusal.why.code))
+  if (refusal.why.effect == request_effect::not_applied)
     --b->open_ends;
   if (send_id == b->current_send) // else a later send's answer decides
     turned_down(b, refusal.why, refusal.retry);
@@ -402,15 +402,13 @@ void producer::impl::turned_down(const batch_handle& b, const failure& why, bool
     const auto wait = b->attempts > 0 ? options_.retry.interval : milliseconds{0};
     reopen(l);
     retry_or_give_up(l, b, now + wait);
-  } else if (client_parts::is_searching(why.code)) {
+  } else if (client_parts::is_searching(why)) {
     rewind(l, *place, now + look_again);
     if (why.code == ec::stopping || why.code == ec::unreachable)
       leave_node(l, l.over, why);
     else
       look_for_leader(l);
-  } else if (why.code == ec::queue_full ||
-             (why.code == ec::overloaded &&
-              why.detail.find(" memory.bytes-max allows") != std::string::npos)) {
+  } else if (why.remedy == failure_remedy::wait) {
     rewind(l, *place, now + options_.retry.interval); // held back, until the delivery timeout
   } else if (retry || retry_can_help(why.code)) {
     retry_or_give_up(l, b, now + options_.retry.interval);
@@ -464,7 +462,7 @@ void producer::impl::give_up(lane& l, const batch_handle& b, failure why) {
   if (b->was_sent && b->number > l.known)
     reopen(l);
   const bool lacks_reason =
-      why.code == ec::timed_out || (l.has_no_leader && client_parts::is_searching(why.code));
+      why.code == ec::timed_out || (l.has_no_leader && client_parts::is_searching(why));
   if (lacks_reason && home_->is_up())
     settle_late(b, std::move(why));
   else

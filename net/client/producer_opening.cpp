@@ -301,10 +301,10 @@ void producer::impl::reopen(lane& l) {
 void producer::impl::not_opened(lane& l, const failure& why) {
   for (auto& b : l.queue)
     b->last_error = why;
-  l.opening.failed(steady_clock::now(), why.code);
+  l.opening.failed(steady_clock::now(), why);
   if (l.to_leader != home_)
     l.to_leader.reset();
-  if (client_parts::is_searching(why.code))
+  if (client_parts::is_searching(why))
     look_for_leader(l);
 }
 
@@ -368,7 +368,7 @@ void producer::impl::open_refused(const opening& asked, const failure& why, bool
     last_refusal_ = why;
   }
   if (asked.lanes.empty())
-    first_opening_.failed(steady_clock::now(), why.code);
+    first_opening_.failed(steady_clock::now(), why);
   for (const auto& [partition, confirmed] : asked.lanes)
     if (lanes_[partition].opening.under_way == asked.id)
       not_opened(lanes_[partition], why);
@@ -406,7 +406,8 @@ void producer::impl::tell_given_up(std::size_t messages, const failure& why) {
                  gave_up_stays);
 }
 
-void producer::impl::settle_failed(const batch_handle& b, const failure& why, bool is_alarm) {
+void producer::impl::settle_failed(const batch_handle& b, failure why, bool is_alarm) {
+  why.effect = b->open_ends > 0 ? request_effect::unknown : request_effect::not_applied;
   b->is_settled = true;
   b->compressed.reset();
   release(*b);

@@ -15,8 +15,7 @@ using client_parts::steady_clock;
 namespace {
 
 /// The least pause between two questions for the leaders; it grows while the answers are useless.
-constexpr milliseconds find_pause_first{100};
-constexpr milliseconds find_pause_max{60'000};
+constexpr backoff find_pauses{milliseconds{100}, milliseconds{60'000}};
 /// The longest pause while a lane's node knows no leader for it.
 constexpr milliseconds find_pause_searching{1'000};
 
@@ -57,7 +56,7 @@ void producer::impl::way_up(const way& w) {
   if (is_finished_)
     return;
   find_at_ = {};
-  find_pause_ = find_pause_first;
+  find_pause_ = find_pauses.first;
   if (&w == home_.get()) { // perhaps at another node than before
     first_opening_ = {};
     opening again{.over = home_}, first{.over = home_, .take_over = true};
@@ -187,7 +186,7 @@ void producer::impl::find_leaders() {
   request.setTopic(topic_);
   const auto answered = [self = shared_from_this()] {
     self->is_finding_ = false;
-    self->find_pause_ = std::min(self->find_pause_ * 2, find_pause_max);
+    self->find_pause_ = find_pauses.after(self->find_pause_);
     self->find_at_ = steady_clock::now() + self->find_pause_;
   };
   net->tasks().add(
@@ -218,7 +217,7 @@ void producer::impl::found_leaders(wire::LeadersOutcome::Ok::Reader ok) {
       auto& l = lanes_[partition];
       l.to_leader = *there;
       if (l.to_leader && l.to_leader != l.over)
-        find_pause_ = find_pause_first;
+        find_pause_ = find_pauses.first;
     }
   }
   find_at_ = steady_clock::now() + find_pause_;

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "net/client/client.hpp"
-#include "net/wire_codec.hpp"
+#include "net/wire_error.hpp"
 
 #include <kj/exception.h>
 

@@ -32,7 +32,7 @@ if(PROJECT_IS_TOP_LEVEL)
 endif()
 
 # These wait for a database.
-waybill_units(waybill_ends COLD relay "^(home|relay)")
+waybill_units(waybill_ends)
 foreach(library waybill_sqlite waybill_postgresql waybill_databases)
   if(TARGET ${library})
     waybill_units(${library})

@@ -183,7 +183,7 @@ result<headers> headers_from_json(std::string_view json) {
   try {
     return headers_reader{json}.read();
   } catch (const client_error& e) {
-    return failure{e.code(), e.what()};
+    return e.as_failure();
   }
 }
 

@@ -25,7 +25,7 @@ result<producer> open_producer(client& depot, const std::string& topic, producer
   try {
     return depot.producer(topic, std::move(options));
   } catch (const client_error& e) {
-    return failure{e.code(), e.what()};
+    return e.as_failure();
   } catch (const std::exception& e) {
     return failure{ec::internal, e.what()};
   }

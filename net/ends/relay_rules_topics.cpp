@@ -1,6 +1,7 @@
 // A term's dealings with the broker: openings, what they say of the notes, and answers.
 #include "net/ends/relay_rules_alarms.hpp"
 #include "net/ends/relay_rules_term.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <algorithm>
 
@@ -61,7 +62,7 @@ term_work::topic_work* term_work::topic_named(const std::string& name) {
 }
 
 milliseconds term_work::longer(milliseconds pause) const {
-  return std::clamp(pause * 2, limits_.pause_min, limits_.pause_max);
+  return backoff{limits_.pause_min, limits_.pause_max}.after(pause);
 }
 
 bool term_work::is_moving(const lane& l, instant now) const {

@@ -2,6 +2,7 @@
 // repeat of the same batch is recognised.
 #include "net/frontend/access_topic.hpp"
 
+#include "net/model/calls.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::frontend {
@@ -77,14 +78,13 @@ void access_topic_writer::finished(const failure* why) {
 
 /// If this fails, the next opening finds no topic either.
 task<> access_topic_writer::create_topic() {
-  create_topic_call request{std::string{access_topic}, {}};
-  request.wish.retention.bytes = access_topic_bytes_max;
-  const pending<client_answer> created{loop_};
-  loop_.shared_admin()->ask(request, created.callback());
+  const model::create_topic_request request{
+      std::string{access_topic}, 1, {.bytes = access_topic_bytes_max}, {}};
+  const pending<model::any_answer> created{loop_};
+  loop_.shared_admin()->ask(model::erased(request), created.callback());
   const auto answer = co_await created;
-  const auto* const why = failure_in(answer);
-  if (why && why->code != ec::topic_exists)
-    refusal_ = why->detail;
+  if (!answer && answer.error().code != ec::topic_exists)
+    refusal_ = answer.error().detail;
 }
 
 void access_topic_writer::flush(milliseconds timeout) {

@@ -2,6 +2,7 @@
 // does not take are counted, with the alarm `access-log-behind`.
 #pragma once
 
+#include "actors/limit_gauge.hpp"
 #include "net/frontend/appender.hpp"
 
 #include <condition_variable>

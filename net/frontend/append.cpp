@@ -2,6 +2,7 @@
 // then go to the loop's appender.
 #include "net/frontend/client_context.hpp"
 
+#include "actors/admin/topic_requests.hpp"
 #include "actors/session/user_id_check.hpp"
 #include "net/frontend/appender.hpp"
 
@@ -51,7 +52,8 @@ public:
     if (!made->memory.try_resize(bytes + appended_message_overhead))
       return made->failed({ec::overloaded,
                            "the messages waiting in this node's memory have reached what "
-                           "memory.bytes-max allows; try again later"});
+                           "memory.bytes-max allows; try again later",
+                           request_effect::not_applied, failure_remedy::wait});
     waiting_.push_back(std::move(made));
     if (!worker_.is_running()) {
       worker_ = send_waiting();
@@ -117,12 +119,12 @@ private:
     const auto granted = co_await permission;
     if (!granted)
       co_return granted.error();
-    const pending<client_answer> lookup{client_.on()};
-    client_.ask(find_leaders_call{topic}, lookup.callback());
+    const pending<result<resolved_ptr>> lookup{client_.on()};
+    client_.ask(model::resolve_topic_request{topic}, lookup.callback());
     const auto answer = co_await lookup;
-    if (const auto* const why = failure_in(answer))
-      co_return *why;
-    const auto& view = *std::get<topic_ptr>(answer);
+    if (!answer)
+      co_return answer.error();
+    const auto& view = **answer;
     if (!topics_.contains(topic))
       client_.note_use(grant);
     if (topics_.size() >= known_topics_max)

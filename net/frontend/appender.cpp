@@ -4,6 +4,7 @@
 #include "actors/figures/edge_counters.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/backoff.hpp"
 
 namespace waybill::frontend {
 
@@ -56,7 +57,7 @@ void partition_writer::flush() {
     const lent_thread here{next->batch.size()};
     session_->publish(
         where_.number, next->number, next->previous, next->batch,
-        [this, number = next->number](client_answer&& answer) { answered(number, answer); });
+        [this, number = next->number](session_answer&& answer) { answered(number, answer); });
   }
   is_starved_ = is_denied && memory_.bytes() == 0; // else its next answer brings it here again
   if (is_starved_ && !std::exchange(is_queued_, true))
@@ -90,7 +91,7 @@ void partition_writer::note_error(const failure& why) {
   // A batch that the partition has refused is halved, and its halves need not wait.
   const bool is_limit = is_timed_limit(why) || why.code == ec::queue_full;
   if ((retry_can_help(why.code) && !is_limit) || lacks_topic_ || is_opening_)
-    retry_delay_ = std::clamp(retry_delay_ * 2, retry_delay_first, owner_.options_.retry_delay_max);
+    retry_delay_ = backoff{retry_delay_first, owner_.options_.retry_delay_max}.after(retry_delay_);
 }
 
 void partition_writer::ended(const failure& why) {
@@ -99,7 +100,7 @@ void partition_writer::ended(const failure& why) {
   flush_soon();
 }
 
-void partition_writer::answered(batch_number number, const client_answer& answer) {
+void partition_writer::answered(batch_number number, const session_answer& answer) {
   const auto* const outcome = std::get_if<publish_outcome>(&answer);
   const auto& why = outcome ? outcome->why : std::get<failure>(answer);
   if (outcome && why.code == ec::none)
@@ -114,8 +115,8 @@ void partition_writer::answered(batch_number number, const client_answer& answer
   flush_soon();
 }
 
-void partition_writer::opened(const client_answer& answer) {
-  const auto* const found = std::get_if<opened_producer>(&answer);
+void partition_writer::opened(const session_answer& answer) {
+  const auto* const found = std::get_if<producer_info>(&answer);
   if (!found)
     return note_error(std::get<failure>(answer));
   const auto& partition = found->partitions[where_.number];
@@ -130,7 +131,7 @@ task<> partition_writer::open() {
   auto& on = owner_.loop_;
   const open_producer_call request{.topic = topic_,
                                    .name = owner_.options_.producer,
-                                   .instance = on.node().context->process.value | 1,
+                                   .instance = on.node().process().value | 1,
                                    .take_over = true,
                                    .id = where_.topic,
                                    .partitions = {where_.number},
@@ -147,7 +148,7 @@ task<> partition_writer::open() {
     is_opening_ = true;
     session_ = std::make_shared<session>(on, owner_.options_.calls,
                                          static_cast<session::listener&>(*this));
-    session_->begin([this, finished](client_answer&& answer) {
+    session_->begin([this, finished](session_answer&& answer) {
       finished.give(true);
       opened(answer);
     });
@@ -197,8 +198,7 @@ void appender::tick() {
 
 void appender::report_counts(edge_protocol protocol) {
   if (counts_ != reported_)
-    loop_.node().context->figures->edges->advance(protocol, std::exchange(reported_, counts_),
-                                                  counts_);
+    loop_.node().edges()->advance(protocol, std::exchange(reported_, counts_), counts_);
 }
 
 } // namespace waybill::frontend

@@ -5,6 +5,7 @@
 
 #include "actors/rules/delivery/publish_lane.hpp"
 #include "net/frontend/session.hpp"
+#include "storage/model/edge_counts.hpp"
 #include "storage/model/memory_pool.hpp"
 
 namespace waybill::frontend {
@@ -46,8 +47,8 @@ private:
   /// @returns false: the writer is not needed any more
   [[nodiscard]] bool tick(milliseconds now);
   [[nodiscard]] task<> open();
-  void opened(const client_answer& answer);
-  void answered(batch_number number, const client_answer& answer);
+  void opened(const session_answer& answer);
+  void answered(batch_number number, const session_answer& answer);
   void ended(const failure& why) override;
   void note_error(const failure& why);
   void drop_session();

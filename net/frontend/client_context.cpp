@@ -1,6 +1,8 @@
 // A client's admission, its grants and their review, and the sessions that depend on them.
 #include "net/frontend/client_context.hpp"
 
+#include "actors/figures/connection_registry.hpp"
+
 namespace waybill::frontend {
 
 std::optional<failure> check_name_lengths(std::initializer_list<std::size_t> bytes) {
@@ -8,10 +10,6 @@ std::optional<failure> check_name_lengths(std::initializer_list<std::size_t> byt
     return std::nullopt;
   return failure{ec::bad_name,
                  "a name is longer than " + std::to_string(name_bytes_max) + " bytes"};
-}
-
-failure too_many(const char* items, std::size_t most) {
-  return {ec::bad_argument, "more than " + std::to_string(most) + " " + items + " in one call"};
 }
 
 // ---- Admission ----------------------------------------------------------------------------------
@@ -66,9 +64,8 @@ void client_context::list_as(std::string name) {
   if (listed_ || is_closed_)
     return;
   listed_ = std::make_unique<registered_connection>(
-      node().context->figures->clients,
-      connection_info{options_.protocol, who().user, visit_.by, address(), std::move(name),
-                      login_.has_tls});
+      node().clients(), connection_info{options_.protocol, who().user, visit_.by, address(),
+                                        std::move(name), login_.has_tls});
   for (const auto& [number, each] : sessions_)
     if (each->consumer_)
       listed_->subscribe(number, *each->consumer_);
@@ -246,7 +243,7 @@ client_session::~client_session() { release(); }
 
 void client_session::open(std::optional<failure> refusal, std::function<void(session&)> send,
                           session::reply then) {
-  session_->begin([this, then = std::move(then)](client_answer&& answer) {
+  session_->begin([this, then = std::move(then)](session_answer&& answer) {
     if (!is_open()) {
       release();
     } else {
@@ -273,7 +270,7 @@ void client_session::open(std::optional<failure> refusal, std::function<void(ses
 }
 
 void client_session::list_as(consumer_info consumer) {
-  consumer_ = std::move(consumer);
+  consumer_ = std::make_unique<consumer_info>(std::move(consumer));
   if (client_->listed_)
     client_->listed_->subscribe(number_, *consumer_);
 }

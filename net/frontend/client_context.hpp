@@ -5,12 +5,15 @@
 // costs no check. A missing grant is confirmed with the coordinator before it causes a refusal.
 #pragma once
 
-#include "actors/figures/connection_registry.hpp"
 #include "net/frontend/client_login.hpp"
 #include "net/frontend/producer.hpp"
 #include "net/frontend/protocol.hpp"
 #include "net/frontend/requests.hpp"
 #include "net/frontend/subscription.hpp"
+
+namespace waybill {
+class registered_connection;
+}
 
 namespace waybill::frontend {
 
@@ -18,8 +21,6 @@ namespace waybill::frontend {
 inline constexpr std::size_t name_bytes_max = 256;
 /// @errors `bad_name`
 [[nodiscard]] std::optional<failure> check_name_lengths(std::initializer_list<std::size_t> bytes);
-/// The refusal of a list with more than `most` items.
-[[nodiscard]] failure too_many(const char* items, std::size_t most);
 
 /// Then a listing runs without its turn: the others may be waiting for a node that hangs, which is
 /// when an operator needs it.
@@ -129,11 +130,17 @@ public:
 
   // ---- Administration
   /// The answer holds only what the user may see.
-  void ask(admin_call request, callback<client_answer> then);
+  void ask(model::any_request request, model::answer_handler then);
+  /// @param then gets the `model::response<Request>`
+  template <model::request_struct Request, class Then>
+  void ask(Request request, Then then) {
+    ask(model::erased(std::move(request)), model::expecting<Request>(std::move(then)));
+  }
+  /// As `ask`, for a handler of `loop::add_call` that adds to the answer of an admin session.
+  void ask_session(model::any_request request, model::answer_handler then);
   /// The size of a listing is known only afterwards, so listings take turns in half of the pool
   /// `calls`, where they hold up no publish. None: ask again in a moment.
   [[nodiscard]] std::optional<memory_reservation> reserve_listing() const;
-  void describe_amqp(callback<result<amqp_info>> then);
   /// Others than administrators see only themselves.
   void list_users(callback<result<user_list>> then);
   /// Others than administrators may change only their own secrets.
@@ -186,15 +193,15 @@ private:
                   callback<const failure&> refused);
   /// Calls `then` later, unless the client has been closed by then.
   void defer(std::function<void()> then);
-  [[nodiscard]] std::optional<failure> prepare(admin_call& request) const;
-  /// Whose transactions the client may list and decide; empty: everybody's.
-  [[nodiscard]] std::string transaction_owner(const std::string& topic) const;
-  void ask_granted(admin_call request, callback<client_answer> then);
-  void list_in_turn(admin_call request, callback<client_answer> then, milliseconds deadline);
-  void ask_now(admin_call request, callback<client_answer> then);
-  /// Delays what a backup has read until `deliver-bytes` allows it.
-  void answer_within_rate(client_answer&& answer, const callback<client_answer>& then);
-  void ask_within_quota(admin_call request, session::reply then);
+  struct pending_call;
+  using call_ptr = std::shared_ptr<pending_call>;
+  [[nodiscard]] admin_caller as_caller() const;
+  void list_in_turn(const call_ptr& call, milliseconds deadline);
+  void log_call(const call_terms& terms);
+  void check_quota(const call_ptr& call);
+  void send(const call_ptr& call);
+  /// Delays what a fetch or a backup has read until `deliver-bytes` allows it.
+  void answer_within_rate(const call_ptr& call, const admin_answer& answer);
   void apply_change(const user_request& request, callback<result<user_details>> then);
 
   loop& loop_;

@@ -2,8 +2,11 @@
 // limit, needs a grant, and ends with that grant. On the loop.
 #pragma once
 
-#include "actors/figures/client_info.hpp"
 #include "net/frontend/session.hpp"
+
+namespace waybill {
+struct consumer_info;
+}
 
 namespace waybill::frontend {
 
@@ -36,8 +39,8 @@ private:
   void revoke(const failure& why);
 
   const need grant_;
-  std::optional<consumer_info> consumer_; ///< of an open subscription
-  std::uint64_t number_ = 0;              ///< with its client; 0: none
+  std::unique_ptr<consumer_info> consumer_; ///< of an open subscription
+  std::uint64_t number_ = 0;                ///< with its client; 0: none
 };
 
 } // namespace waybill::frontend

@@ -2,7 +2,7 @@
 // subscription's credit bounds it.
 #pragma once
 
-#include "actors/messages.hpp"
+#include "actors/rules/serving/requests.hpp"
 #include "storage/model/memory_pool.hpp"
 #include "storage/model/records_codec.hpp"
 

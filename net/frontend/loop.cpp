@@ -4,6 +4,7 @@
 #include "net/frontend/appender.hpp"
 #include "net/frontend/client_context.hpp"
 #include "net/frontend/loop_queue.hpp"
+#include "net/frontend/user_requests.hpp"
 #include "net/listening.hpp"
 #include "storage/model/assert.hpp"
 #include "tls/authority.hpp"
@@ -62,6 +63,7 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
   std::uint64_t last_parked = 0, last_spawned = 0;
   std::shared_ptr<admin_client> admin;
   std::unique_ptr<appender> appends;
+  std::map<const model::call_info*, call_handler> calls;
   std::unordered_set<client_context*> clients;
   std::vector<std::weak_ptr<session>> watched;
   table_ptr reviewed_users;
@@ -80,6 +82,7 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
     appends = std::make_unique<appender>(self, options_for_appends(self.node().bounds()));
     tasks->add(queue->run(io.unixEventPort));
     self.after(loop_tick_interval, [this] { tick(); });
+    add_user_calls(self);
     set_up(io);
     started.set_value();
     ended.promise.wait(io.waitScope);
@@ -144,6 +147,25 @@ loop::loop(node_services& node, std::size_t index)
     : node_{node}, index_{index}, impl_{std::make_unique<impl>(*this)} {}
 
 loop::~loop() { stop(); }
+
+void loop::add_call(const model::call_info& call, call_handler handler) {
+  impl_->calls[&call] = std::move(handler);
+}
+
+const loop::call_handler* loop::handler_of(const model::call_info& call) const {
+  const auto found = impl_->calls.find(&call);
+  return found == impl_->calls.end() ? nullptr : &found->second;
+}
+
+std::vector<const model::call_info*> loop::public_calls() const {
+  std::vector<const model::call_info*> all;
+  for (const auto& [call, handler] : impl_->calls)
+    all.push_back(call);
+  for (const auto& each : call_rows())
+    if (each.call->method != nullptr && !impl_->calls.contains(each.call))
+      all.push_back(each.call);
+  return all;
+}
 
 void loop::start(std::function<void(kj::AsyncIoContext&)> set_up, work tear_down) {
   std::promise<void> started;

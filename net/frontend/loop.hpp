@@ -4,6 +4,7 @@
 
 #include "net/frontend/node_services.hpp"
 #include "net/frontend/task.hpp"
+#include "net/model/request.hpp"
 
 namespace kj {
 struct AsyncIoContext;
@@ -71,6 +72,24 @@ public:
   }
   /// Likewise, without a value.
   [[nodiscard]] work park(work then);
+
+  // ---- Administrative calls that no admin session answers, or not alone
+  using call_handler =
+      std::function<void(client_context&, const model::any_request&, model::answer_handler)>;
+  /// For a protocol, before the first client is served. The handler checks the client's grants.
+  void add_call(const model::call_info& call, call_handler handler);
+  /// @param handler gets the client, the request, and the handler of its answer
+  template <class Request, class Handler>
+  void add_call(Handler handler) {
+    add_call(Request::call, [handler](client_context& client, const model::any_request& request,
+                                      model::answer_handler then) {
+      handler(client, *static_cast<const Request*>(request.value.get()), std::move(then));
+    });
+  }
+  /// Null: none was added.
+  [[nodiscard]] const call_handler* handler_of(const model::call_info& call) const;
+  /// These calls and those of admin sessions, as far as the RPC protocol has them.
+  [[nodiscard]] std::vector<const model::call_info*> public_calls() const;
 
   // ---- For the frontend's own classes
   /// For the clients that have none of their own.

@@ -1,5 +1,9 @@
-// The rate-limited logs, and what protocols may ask of the actor system.
+// The rate-limited logs, and what protocols may know of the node's context.
 #include "net/frontend/node_services.hpp"
+
+#include "actors/context.hpp"
+#include "actors/figures/figures_board.hpp"
+#include "actors/limit_gauge.hpp"
 
 namespace waybill::frontend {
 
@@ -15,14 +19,36 @@ bool repeat_filter::is_new(const std::string& line) {
 
 node_services::node_services(caf::actor_system& actors, context_ptr node, access_options admission,
                              std::function<void(const std::string&)> log_line)
-    : system{actors}, context{std::move(node)}, access{std::move(admission)},
-      log{std::move(log_line)}, refusals_{std::chrono::minutes{1}, 1'000,
-                                          repeat_filter::overflow::suppress},
+    : system{actors}, access{std::move(admission)}, log{std::move(log_line)},
+      context_{std::move(node)}, bounds_{context_->bounds}, version_{context_->cluster_version},
+      memory_{*context_->figures->memory}, refusals_{std::chrono::minutes{1}, 1'000,
+                                                     repeat_filter::overflow::suppress},
       accesses_{std::chrono::minutes{10}, 10'000, repeat_filter::overflow::forget} {}
 
-bool node_services::leads(const topic_view::place& partition) const {
-  return partition.leader && partition.leader.node() == system.node();
+const std::string& node_services::name() const { return context_->node; }
+process_id node_services::process() const { return context_->process; }
+bool node_services::is_clustered() const { return context_->cluster.is_clustered; }
+bool node_services::is_single_node() const { return context_->cluster.is_single_node; }
+bool node_services::is_development() const { return context_->development; }
+bool node_services::is_coordinator_up() const { return context_->coordinator_up; }
+bool node_services::is_disk_full() const { return context_->disk_full; }
+const std::string& node_services::data_dir() const { return context_->label.data_dir; }
+const store& node_services::data() const { return *context_->data; }
+peer_board& node_services::peers() const { return *context_->peers; }
+partition_bell& node_services::bell() const { return context_->bell; }
+std::atomic<std::uint64_t>& node_services::open_connections() const {
+  return context_->figures->connections;
 }
+const std::shared_ptr<edge_counters>& node_services::edges() const {
+  return context_->figures->edges;
+}
+const std::shared_ptr<connection_registry>& node_services::clients() const {
+  return context_->figures->clients;
+}
+amqp_metrics& node_services::amqp() const { return *context_->figures->amqp; }
+kafka_metrics& node_services::kafka() const { return *context_->figures->kafka; }
+
+alarm_way node_services::alarms() const { return alarms_to_desk(system); }
 
 void node_services::log_refusal(const std::string& address, const std::string& reason) {
   const auto line = "a client " + (address.empty() ? "at the socket" : "from " + address) +

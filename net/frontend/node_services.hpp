@@ -2,14 +2,30 @@
 #pragma once
 
 #include "actors/access/login_desk.hpp"
-#include "actors/context.hpp"
-#include "actors/limit_gauge.hpp"
-#include "net/client/administration.hpp"
+#include "actors/rules/cluster_version.hpp"
+#include "config/limits.hpp"
 #include "net/frontend/user_accounts.hpp"
-#include "net/model/amqp_definitions.hpp"
 #include "storage/model/memory_pool.hpp"
 #include "tls/client_origin.hpp"
 #include "tls/keys.hpp"
+
+#include <atomic>
+
+namespace caf {
+class actor_system;
+}
+
+namespace waybill {
+struct amqp_metrics;
+class connection_registry;
+class edge_counters;
+struct kafka_metrics;
+struct node_context;
+class partition_bell;
+class peer_board;
+class store;
+struct topic_deletion;
+} // namespace waybill
 
 namespace waybill::frontend {
 
@@ -17,28 +33,9 @@ namespace waybill::frontend {
 template <class T>
 using callback = std::function<void(T)>;
 
-class client_context;
-
 /// As in `topic_info`.
 struct queue_name {
   std::string queue{}, vhost{};
-};
-
-/// AMQP's definitions, for the clients of any protocol. All calls check the client's grants.
-class amqp_definition_calls {
-public:
-  virtual void list(client_context& client, model::list_amqp_definitions_request request,
-                    callback<result<model::amqp_definitions>> then) = 0;
-  virtual void declare(client_context& client, model::amqp_definitions definitions,
-                       callback<result<void>> then) = 0;
-  virtual void remove(client_context& client, model::delete_amqp_request request,
-                      callback<result<void>> then) = 0;
-  /// Restores a deleted topic, and its queue if it had one.
-  virtual void restore(client_context& client, deleted_topic_request request,
-                       callback<result<restored_item>> then) = 0;
-
-protected:
-  ~amqp_definition_calls() = default;
 };
 
 /// Who is admitted, and how. All objects pointed to outlive the server.
@@ -72,40 +69,60 @@ private:
   std::chrono::steady_clock::time_point since_{};
 };
 
+/// What protocols know of the node. It holds no actor, so that they compile without CAF.
 class node_services {
 public:
   /// `actors` outlives this.
-  node_services(caf::actor_system& actors, context_ptr node, access_options admission,
-                std::function<void(const std::string&)> log_line);
+  node_services(caf::actor_system& actors, std::shared_ptr<node_context> node,
+                access_options admission, std::function<void(const std::string&)> log_line);
 
-  [[nodiscard]] const limits& bounds() const { return context->bounds; }
-  [[nodiscard]] node_memory& memory() const { return *context->figures->memory; }
-  [[nodiscard]] alarm_way alarms() const { return alarms_to_desk(system); }
-  /// Whether this node leads the partition.
-  [[nodiscard]] bool leads(const topic_view::place& partition) const;
+  // ---- As in `node_context`
+  [[nodiscard]] const limits& bounds() const { return bounds_; }
+  [[nodiscard]] const std::string& name() const;
+  [[nodiscard]] process_id process() const;
+  [[nodiscard]] bool has_version(std::uint32_t version) const { return version_ >= version; }
+  [[nodiscard]] bool is_clustered() const;
+  [[nodiscard]] bool is_single_node() const;
+  [[nodiscard]] bool is_development() const;
+  [[nodiscard]] bool is_coordinator_up() const;
+  [[nodiscard]] bool is_disk_full() const;
+  [[nodiscard]] const std::string& data_dir() const;
+  [[nodiscard]] const store& data() const;
+  [[nodiscard]] peer_board& peers() const;
+  [[nodiscard]] partition_bell& bell() const;
+
+  // ---- As in `figures_board`
+  [[nodiscard]] std::atomic<std::uint64_t>& open_connections() const;
+  [[nodiscard]] node_memory& memory() const { return memory_; }
+  [[nodiscard]] const std::shared_ptr<edge_counters>& edges() const;
+  [[nodiscard]] const std::shared_ptr<connection_registry>& clients() const;
+  [[nodiscard]] amqp_metrics& amqp() const;
+  [[nodiscard]] kafka_metrics& kafka() const;
+
+  /// Raises or clears an alarm.
+  [[nodiscard]] std::function<void(alarm_report)> alarms() const;
   /// Logs why a client was refused. The same refusal of one address is logged once a minute.
   void log_refusal(const std::string& address, const std::string& reason);
   /// Writes to the access log, unless the same event was written within the last ten minutes.
   void log_access_once(const access_event& event);
 
   caf::actor_system& system; ///< for the frontend only
-  const context_ptr context;
   const access_options access;
   const std::function<void(const std::string&)> log; ///< a line for people
   user_accounts accounts;
   /// Set by the AMQP gateway before the first client is served. To be called on a loop.
-  std::function<amqp_info()> describe_amqp = [] { return amqp_info{}; };
-  /// Likewise.
   std::function<queue_name(std::string_view topic)> queue_of_topic = [](std::string_view) {
     return queue_name{};
   };
   /// Likewise. Adds the queue that a topic holds, if any, to what the trash keeps of the topic.
   std::function<void(std::string_view topic, topic_deletion& to)> save_queue =
       [](std::string_view, topic_deletion&) {};
-  /// Likewise, one for each loop, in their order.
-  std::vector<amqp_definition_calls*> amqp_definitions;
 
 private:
+  const std::shared_ptr<node_context> context_;
+  const limits& bounds_;
+  const std::atomic<std::uint32_t>& version_;
+  node_memory& memory_;
   repeat_filter refusals_, accesses_;
 };
 

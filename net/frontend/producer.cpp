@@ -6,6 +6,8 @@
 #include "net/frontend/client_context.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "storage/model/compression.hpp"
+#include "storage/model/older_peers.hpp"
+#include "storage/model/request_names.hpp"
 
 namespace waybill::frontend {
 
@@ -16,16 +18,7 @@ struct batch_in_flight {
   callback<result<publish_outcome>> then;
   memory_reservation memory;
   milliseconds answer_at{}; ///< not earlier, for the quota
-  bool is_sent = false;     ///< to a session that was open
 };
-
-/// A failed session ends with `unknown_producer`, which says that a batch was not taken. But it may
-/// have passed this one on, like a leader that stops before it answers.
-failure failure_of(const batch_in_flight& batch, failure why) {
-  if (batch.is_sent && why.code == ec::unknown_producer)
-    why.code = ec::not_leader;
-  return why;
-}
 
 } // namespace
 
@@ -44,11 +37,11 @@ producer::producer(std::shared_ptr<client_context> client, open_producer_call re
         request.sender = client->administers() ? "" : client->who().user;
         to.open(std::move(request));
       },
-      [then = std::move(then)](client_answer&& answer) {
-        auto* const opened = std::get_if<opened_producer>(&answer);
-        if (!opened)
-          return then(std::get<failure>(answer));
-        then(producer_info{std::move(opened->partitions), opened->topic, opened->partitioner});
+      [then = std::move(then)](session_answer&& answer) {
+        if (const auto* const why = failure_in(answer))
+          then(*why);
+        else
+          then(std::get<producer_info>(std::move(answer)));
       });
 }
 
@@ -58,11 +51,11 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
   const auto bytes = batch.bytes.view();
   const auto sent = std::make_shared<batch_in_flight>(
       batch_in_flight{std::move(then), memory_reservation{client_->publishes()}});
-  session::reply answered = [this, sent](client_answer&& answer) {
+  session::reply answered = [this, sent](session_answer&& answer) {
     sent->memory.resize(0);
     auto* const outcome = std::get_if<publish_outcome>(&answer);
     auto told = outcome ? result<publish_outcome>{std::move(*outcome)}
-                        : failure_of(*sent, std::get<failure>(answer));
+                        : for_older_peers(std::get<failure>(answer));
     auto& on = client_->on();
     if (sent->answer_at <= on.now())
       return sent->then(std::move(told));
@@ -79,11 +72,11 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
   if (is_open() && !is_memory_reserved_ && !sent->memory.try_resize(bytes.size()))
     return session_->fail({ec::overloaded,
                            "the messages waiting in this node's memory have reached what "
-                           "memory.bytes-max allows; try again later"},
+                           "memory.bytes-max allows; try again later",
+                           request_effect::not_applied, failure_remedy::wait},
                           std::move(answered));
   if (const auto wait = client_->charge_published(is_open() ? bytes.size() : 0); wait.count() > 0)
     sent->answer_at = client_->on().now() + wait;
-  sent->is_sent = is_open();
   std::optional<lent_thread> here;
   // A compressed batch may unpack to megabytes.
   if (!(is_kafka_ ? kafka::has_compression(bytes) : is_compressed(bytes)))
@@ -95,7 +88,7 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
 void producer::close(std::function<void()> then) {
   release();
   session_->close({ec::unknown_producer, "this producer was closed: open it again"},
-                  [then = std::move(then)](client_answer&&) { then(); });
+                  [then = std::move(then)](session_answer&&) { then(); });
 }
 
 } // namespace waybill::frontend

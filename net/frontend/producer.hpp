@@ -14,12 +14,6 @@ struct producer_options {
   bool is_memory_reserved = false;
 };
 
-struct producer_info {
-  std::vector<opened_producer::place> partitions;
-  topic_id topic;
-  key_partitioner partitioner = key_partitioner::fnv1a;
-};
-
 struct numbered_batch {
   std::uint32_t partition = 0;
   batch_number number, previous;

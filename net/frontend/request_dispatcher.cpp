@@ -2,7 +2,6 @@
 #include "net/frontend/request_dispatcher.hpp"
 
 #include "actors/figures/figures_desk.hpp"
-#include "net/frontend/admin_requests.hpp"
 #include "net/frontend/request_operations.hpp"
 #include "net/frontend/server.hpp"
 
@@ -103,17 +102,16 @@ void request_dispatcher::settle(client_login login, request_to_settle request,
 
 void request_dispatcher::ask(client_login login, model::any_request request,
                              model::answer_handler handler) {
-  impl_->open(std::move(login),
-              [&is_stopping = impl_->is_stopping, request = std::move(request),
-               handler = std::move(handler)](const result<client_context::pointer>& client) {
-                if (!client)
-                  return handler(client.error());
-                frontend::ask(**client, request,
-                              [&is_stopping, kept = *client, handler](model::any_answer answer) {
-                                if (answer || answer.error().code != ec::stopping || !is_stopping)
-                                  handler(std::move(answer));
-                              });
-              });
+  impl_->open(std::move(login), [&is_stopping = impl_->is_stopping, request = std::move(request),
+                                 handler = std::move(handler)](
+                                    const result<client_context::pointer>& client) {
+    if (!client)
+      return handler(not_applied(client.error()));
+    (*client)->ask(request, [&is_stopping, kept = *client, handler](model::any_answer answer) {
+      if (answer || answer.error().code != ec::stopping || !is_stopping)
+        handler(std::move(answer));
+    });
+  });
 }
 
 void request_dispatcher::confirm_grant(client_login login, need grant) {

@@ -2,10 +2,16 @@
 // request on one of the loops, with a `client_context` that lasts as long as the request.
 #pragma once
 
-#include "actors/figures/cluster_picture.hpp"
 #include "net/frontend/client_login.hpp"
 #include "net/frontend/requests.hpp"
 #include "net/model/request.hpp"
+
+namespace waybill {
+// As in actors/figures/cluster_picture.hpp.
+struct group_wish;
+using picture_ptr = std::shared_ptr<const struct cluster_picture>;
+using group_parts = std::map<std::string, std::shared_ptr<const struct group_part>>;
+} // namespace waybill
 
 namespace waybill::frontend {
 

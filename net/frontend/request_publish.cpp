@@ -1,7 +1,8 @@
 // Brings the batches of one request to their leaders, and repeats them where that is safe.
 #include "net/frontend/request_operations.hpp"
 
-#include "actors/rules/replication/leader.hpp"
+#include "actors/admin/topic_requests.hpp"
+#include "storage/model/backoff.hpp"
 #include "storage/model/request_names.hpp"
 
 #include <algorithm>
@@ -11,7 +12,7 @@ namespace waybill::frontend {
 /// What one login's requests to a topic share for a moment: its lookup, and the producers of
 /// requests without deduplication.
 struct recent_topic {
-  topic_ptr topic;
+  resolved_ptr topic;
   table_ptr users; ///< by which the login was authorized
   std::map<std::uint32_t, std::shared_ptr<producer>> producers{}; ///< by their one partition
 };
@@ -22,17 +23,15 @@ namespace {
 /// a producer is reused only shortly after its opening has shown that the leader lives.
 constexpr milliseconds reuse_duration{200};
 constexpr std::size_t reused_producers_max = 64; ///< of one `recent_topic`
-constexpr milliseconds request_retry_first{2}, request_retry_max{200};
+constexpr backoff request_retries{milliseconds{2}, milliseconds{200}};
 
 using batch_list = std::vector<request_batch*>;
 
-bool is_leader_change(ec code) {
-  return code == ec::not_leader || code == ec::partition_offline || code == ec::stopping;
-}
+bool is_leader_change(const failure& why) { return why.remedy == failure_remedy::find_leader; }
 
 /// Somebody else has opened the name, or sent under it, since this attempt's opening.
-bool is_holder_change(ec code) {
-  return code == ec::unknown_producer || code == ec::fenced || code == ec::out_of_order;
+bool is_holder_change(const failure& why) {
+  return why.remedy == failure_remedy::reopen || why.code == ec::fenced;
 }
 
 /// @returns why the batch is not confirmed
@@ -42,8 +41,7 @@ std::optional<failure> record_answer(request_batch& batch, const result<publish_
     batch.confirmed = *answer;
     return std::nullopt;
   }
-  const bool is_refused = is_surely_not_taken(why.code) || (answer && is_leader_refusal(why));
-  batch.may_be_stored |= !is_refused;
+  batch.may_be_stored |= why.effect == request_effect::unknown;
   return why;
 }
 
@@ -106,7 +104,7 @@ private:
   /// Fails `answer` at the request's deadline, unless the result is released before.
   template <class Answer>
   std::shared_ptr<void> limit(const pending<Answer>& answer) const {
-    return on_.start_timer(std::max(deadline_ - on_.now(), request_retry_max), [answer] {
+    return on_.start_timer(std::max(deadline_ - on_.now(), request_retries.longest), [answer] {
       answer.give(failure{ec::timed_out, call_timeout{}.detail});
     });
   }
@@ -115,13 +113,13 @@ private:
     auto users = on_.node().access.users->table();
     if (auto why = open_client())
       co_return why;
-    const pending<client_answer> answer{on_};
-    client_->ask(find_leaders_call{request_.topic}, answer.callback());
+    const pending<result<resolved_ptr>> answer{on_};
+    client_->ask(model::resolve_topic_request{request_.topic}, answer.callback());
     const auto timer = limit(answer);
     const auto found = co_await answer;
-    if (const auto* const why = failure_in(found))
-      co_return *why;
-    remember({std::get<topic_ptr>(found), std::move(users)});
+    if (!found)
+      co_return found.error();
+    remember({*found, std::move(users)});
     co_return std::nullopt;
   }
 
@@ -153,7 +151,7 @@ private:
     if (request_.repeats != deduplication::none)
       return partition_of_key(request_.producer, count);
     auto next = scope_.next_partition++ % count;
-    for (std::uint32_t tried = 0; tried < count && !partitions[next].leader; ++tried)
+    for (std::uint32_t tried = 0; tried < count && !partitions[next].has_leader; ++tried)
       next = (next + 1) % count;
     return next;
   }
@@ -183,7 +181,7 @@ private:
 
   task<std::optional<failure>> send_batches(std::span<request_batch> batches) {
     const bool is_numbered = request_.repeats == deduplication::by_number;
-    for (auto pause = request_retry_first;;) {
+    for (auto pause = request_retries.first;;) {
       batch_list left;
       for (auto& each : batches)
         if (!each.confirmed && left.size() < on_.node().bounds().net.in_flight_max)
@@ -194,16 +192,16 @@ private:
       if (!why)
         continue;
       forget_recent();
-      const bool opens_again = is_numbered && is_holder_change(why->code);
+      const bool opens_again = is_numbered && is_holder_change(*why);
       const bool could_duplicate = request_.repeats == deduplication::none &&
                                    std::ranges::any_of(left, &request_batch::may_be_stored);
-      if ((!opens_again && !is_leader_change(why->code)) || could_duplicate || scope_.is_stopping ||
+      if ((!opens_again && !is_leader_change(*why)) || could_duplicate || scope_.is_stopping ||
           on_.now() + pause >= deadline_)
         co_return why;
       if (is_numbered) // all nodes are one holder, which fences only an RPC client
         takes_over_ = opens_again && why->code != ec::out_of_order;
       co_await on_.sleep(pause);
-      pause = std::min(pause * 2, request_retry_max);
+      pause = request_retries.after(pause);
     }
   }
 
@@ -288,7 +286,7 @@ private:
     for (const auto& each : sent) {
       const auto outcome = co_await each.second;
       auto why = record_answer(*each.first, outcome);
-      if (why && (!error || !is_leader_change(why->code)))
+      if (why && (!error || !is_leader_change(*why)))
         error = std::move(why);
     }
     co_return error;

@@ -85,7 +85,7 @@ struct leased_message {
 struct take_report {
   std::vector<leased_message> messages; ///< by partition and offset
   wall_time expires{};                  ///< no lease ends earlier
-  std::vector<std::uint32_t> created{}; ///< as in `subscribed`
+  std::vector<std::uint32_t> created{}; ///< as in `subscription_info`
 };
 
 struct request_to_settle {

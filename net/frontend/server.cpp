@@ -1,6 +1,7 @@
 // Starts and ends the loops. The first one also accepts, and hands each socket to its loop.
 #include "net/frontend/server.hpp"
 
+#include "actors/limit_gauge.hpp"
 #include "net/frontend/access_topic.hpp"
 #include "net/frontend/listeners.hpp"
 #include "net/listening.hpp"
@@ -107,14 +108,14 @@ private:
 } // namespace
 
 struct server::impl {
-  impl(caf::actor_system& system, context_ptr context, server_options options)
+  impl(caf::actor_system& system, std::shared_ptr<node_context> context, server_options options)
       : node{system, std::move(context), std::move(options.access), std::move(options.log)},
         protocols{std::move(options.protocols)},
         hosts(options.loops > 0 ? options.loops : default_loop_count()),
         connections{node.alarms(), "net.connections-max", "",
                     near_limit{node.bounds().net.connections_max}},
         table{{hosts.size(), node.bounds().net.connections_max, [this](std::uint64_t open) {
-                 node.context->figures->connections = open;
+                 node.open_connections() = open;
                  connections.look(open);
                }}} {
     for (std::size_t index = 0; index < hosts.size(); ++index)
@@ -215,7 +216,8 @@ server::server(std::unique_ptr<impl> started) : impl_{std::move(started)} {}
 
 server::~server() = default;
 
-result<std::unique_ptr<server>> server::start(caf::actor_system& system, context_ptr node,
+result<std::unique_ptr<server>> server::start(caf::actor_system& system,
+                                              std::shared_ptr<node_context> node,
                                               server_options options) {
   auto made = std::make_unique<impl>(system, std::move(node), std::move(options));
   if (const auto started = made->start(); !started)

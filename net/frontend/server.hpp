@@ -28,7 +28,7 @@ public:
   /// Listens when it returns. `system` outlives the server.
   /// @errors `bad_argument`: an address cannot be listened on; says why
   [[nodiscard]] static result<std::unique_ptr<server>>
-  start(caf::actor_system& system, context_ptr node, server_options options);
+  start(caf::actor_system& system, std::shared_ptr<node_context> node, server_options options);
   /// Whether this address can be listened on at this moment. @errors as of `start`
   [[nodiscard]] static result<void> probe(const listener& where);
   /// Ends all connections and clients, and the loops.

@@ -1,6 +1,8 @@
-// Pairs a session's answers with its calls. This is the only `client_port` of the product.
+// Pairs a session's answers with its calls. This is the only `session_port` of the product.
 #include "net/frontend/session.hpp"
 
+#include "actors/admin/admin_session.hpp"
+#include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
 
 namespace waybill::frontend {
@@ -17,41 +19,46 @@ session_supervisor_actor current_supervisor(const loop& on) {
   return find_role<session_supervisor_actor>(on.node().system, role::session_supervisor);
 }
 
-/// Empty: the answer opens no session.
-caf::actor session_in(const client_answer& answer) {
-  if (const auto* const admin = std::get_if<logged_in>(&answer))
-    return caf::actor_cast<caf::actor>(admin->session);
-  if (const auto* const opened = std::get_if<opened_producer>(&answer))
-    return caf::actor_cast<caf::actor>(opened->session);
-  if (const auto* const joined = std::get_if<subscribed>(&answer))
-    return caf::actor_cast<caf::actor>(joined->session);
-  return {};
-}
-
 /// A session that has opened too late would hold its resources for ever. No client has seen its
 /// deliveries, so they count no attempt.
-void end_unwanted(const client_answer& answer) {
-  if (const auto* const joined = std::get_if<subscribed>(&answer))
-    caf::anon_send(joined->session, atom::close_v, call_id{});
-  else if (const auto opened = session_in(answer))
+void end_unwanted(const caf::actor& opened, const session_answer& answer) {
+  if (std::holds_alternative<subscription_info>(answer))
+    caf::anon_send(opened, atom::close_v, call_id{});
+  else
     caf::anon_send(opened, atom::vanished_v);
 }
 
 } // namespace
 
+struct session::handles {
+  caf::actor actor;           ///< while the session is open
+  caf::actor_addr supervisor; ///< while it owes the answer to the opening
+};
+
 /// Any thread. The session is touched only by work that has reached its loop.
-class session::port final : public client_port {
+class session::port final : public session_port {
 public:
   explicit port(session& to) : post_{to.loop_.make_poster()}, to_{to.weak_from_this()} {}
 
-  void answer(call_id call, client_answer what) override {
+  void respond(call_id call, session_answer what) override {
     if (call == call_id{}) // nobody waits for it
       return;
     post_([to = to_, call, what = std::move(what)]() mutable {
       if (const auto found = to.lock())
         found->answer(call, std::move(what));
-      else
-        end_unwanted(what);
+    });
+  }
+  void opened(call_id call, caf::actor actor, session_answer what) override {
+    post_([to = to_, call, actor = std::move(actor), what = std::move(what)]() mutable {
+      const auto found = to.lock();
+      if (found && !found->ended_ && found->calls_.contains(call)) {
+        found->handles_->actor = std::move(actor);
+        found->is_open_ = true;
+      } else {
+        end_unwanted(actor, what);
+      }
+      if (found)
+        found->answer(call, std::move(what));
     });
   }
   void deliver(subscription_id /*to*/, chunks what) override {
@@ -93,9 +100,14 @@ private:
   const std::weak_ptr<session> to_;
 };
 
+session::session(loop& on, call_timeout timeout, listener& owner)
+    : loop_{on}, timeout_{timeout}, owner_{&owner}, handles_{std::make_unique<handles>()} {}
+
+session::~session() = default;
+
 // ---- Pending calls ------------------------------------------------------------------------------
 
-const port_ptr& session::own_port() {
+const std::shared_ptr<session::port>& session::own_port() {
   if (!port_)
     port_ = std::make_shared<port>(*this);
   return port_;
@@ -120,24 +132,22 @@ call_id session::expect(reply then) {
 }
 
 bool session::may_send(call_id call) {
-  if (!actor_)
-    own_port()->answer(call, ended_.value_or(failure{ec::stopping, "the session is not open yet"}));
+  if (!is_open())
+    own_port()->respond(
+        call, not_applied(ended_.value_or(failure{ec::stopping, "the session is not open yet"})));
   return is_open();
 }
 
-void session::answer(call_id call, client_answer what) {
+void session::answer(call_id call, session_answer what) {
   const auto found = calls_.extract(call);
   if (!found)
-    return end_unwanted(what);
+    return;
   if (call == opening_call) {
-    supervisor_ = {};
-    if (ended_) {
-      end_unwanted(what);
+    handles_->supervisor = {};
+    if (ended_)
       what = *ended_;
-    } else if (const auto* const why = failure_in(what)) {
+    else if (const auto* const why = failure_in(what))
       ended_ = *why;
-    }
-    actor_ = session_in(what);
   }
   if (calls_.empty())
     detached_.reset(); // the caller holds the session too
@@ -145,7 +155,8 @@ void session::answer(call_id call, client_answer what) {
 }
 
 void session::end(const failure& why) {
-  if (std::exchange(actor_, caf::actor{})) {
+  if (std::exchange(is_open_, false)) {
+    handles_->actor = {};
     ended_ = why;
     owner_->ended(why);
   }
@@ -155,11 +166,11 @@ void session::end(const failure& why) {
 
 bool session::tick() {
   // A supervisor that has ended never answers what was in its mailbox.
-  if (supervisor_ && supervisor_ != current_supervisor(loop_).address())
+  if (handles_->supervisor && handles_->supervisor != current_supervisor(loop_).address())
     answer(opening_call, node_not_serving());
   while (!calls_.empty() && calls_.begin()->second.deadline <= loop_.now())
     answer(calls_.begin()->first, failure{ec::timed_out, timeout_.detail});
-  is_watched_ = !calls_.empty() && (supervisor_ || timeout_.is_set() || detached_);
+  is_watched_ = !calls_.empty() && (handles_->supervisor || timeout_.is_set() || detached_);
   return is_watched_;
 }
 
@@ -170,98 +181,106 @@ void session::begin(reply then) {
   WAYBILL_ASSERT(call == opening_call);
 }
 
-void session::refuse(const failure& why) { own_port()->answer(opening_call, why); }
+void session::refuse(const failure& why) { own_port()->respond(opening_call, why); }
 
-session_supervisor_actor session::supervisor_for_opening() {
+template <class Verb, class... Request>
+void session::ask_supervisor(Verb verb, Request... request) {
   if (!calls_.contains(opening_call))
-    return {};
-  auto found = ended_ ? session_supervisor_actor{} : current_supervisor(loop_);
-  if (!found)
-    refuse(node_not_serving());
-  supervisor_ = found.address();
+    return;
+  const auto found = ended_ ? session_supervisor_actor{} : current_supervisor(loop_);
+  handles_->supervisor = found.address();
   need_ticks();
-  return found;
+  if (found)
+    caf::anon_send(found, verb, session_port_ptr{own_port()}, opening_call, std::move(request)...);
+  else
+    refuse(node_not_serving());
 }
 
-void session::open_admin() {
-  if (const auto to = supervisor_for_opening())
-    caf::anon_send(to, atom::login_v, own_port(), opening_call);
-}
+void session::open_admin() { ask_supervisor(atom::login_v); }
 
-void session::open(open_producer_call request) {
-  if (const auto to = supervisor_for_opening())
-    caf::anon_send(to, atom::open_v, own_port(), opening_call, std::move(request));
-}
+void session::open(open_producer_call request) { ask_supervisor(atom::open_v, std::move(request)); }
 
 void session::open(subscribe_call request) {
-  if (const auto to = supervisor_for_opening())
-    caf::anon_send(to, atom::subscribe_v, own_port(), opening_call, std::move(request));
+  ask_supervisor(atom::subscribe_v, std::move(request));
 }
 
 // ---- Calls --------------------------------------------------------------------------------------
 
+void session::ask(admin_request request, reply then) {
+  std::optional<lent_thread> here;
+  if (request.inline_bytes)
+    here.emplace(*request.inline_bytes);
+  if (const auto call = expect(std::move(then)); may_send(call))
+    caf::anon_send(caf::actor_cast<admin_actor>(handles_->actor), atom::admin_v, call,
+                   std::make_shared<const admin_request>(std::move(request)));
+}
+
 void session::publish(std::uint32_t partition, batch_number number, batch_number previous,
                       shared_bytes batch, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
-    caf::anon_send(caf::actor_cast<producer_session_actor>(actor_), atom::publish_v, call,
+    caf::anon_send(caf::actor_cast<producer_session_actor>(handles_->actor), atom::publish_v, call,
                    partition, number, previous, std::move(batch));
 }
 
 void session::prepare(std::uint32_t partition, batch_number number, batch_number previous,
                       shared_bytes batch, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
-    caf::anon_send(caf::actor_cast<producer_session_actor>(actor_), atom::prepare_v, call,
+    caf::anon_send(caf::actor_cast<producer_session_actor>(handles_->actor), atom::prepare_v, call,
                    partition, number, previous, std::move(batch));
 }
 
 void session::settle(std::uint32_t partition, settle_request request, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
-    caf::anon_send(caf::actor_cast<consumer_session_actor>(actor_), atom::settle_v, call, partition,
-                   std::move(request));
+    caf::anon_send(caf::actor_cast<consumer_session_actor>(handles_->actor), atom::settle_v, call,
+                   partition, std::move(request));
 }
 
 void session::set_credit(std::uint32_t messages, std::uint64_t bytes, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
-    caf::anon_send(caf::actor_cast<consumer_session_actor>(actor_), atom::credit_v, call, messages,
-                   bytes);
+    caf::anon_send(caf::actor_cast<consumer_session_actor>(handles_->actor), atom::credit_v, call,
+                   messages, bytes);
 }
 
 void session::pause(reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
-    caf::anon_send(caf::actor_cast<consumer_session_actor>(actor_), atom::pause_v, call);
+    caf::anon_send(caf::actor_cast<consumer_session_actor>(handles_->actor), atom::pause_v, call);
 }
 
 void session::take(reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
-    caf::anon_send(caf::actor_cast<consumer_session_actor>(actor_), atom::take_v, call);
+    caf::anon_send(caf::actor_cast<consumer_session_actor>(handles_->actor), atom::take_v, call);
 }
 
 void session::fail(const failure& why, reply then) {
-  own_port()->answer(expect(std::move(then)), why);
+  own_port()->respond(expect(std::move(then)), why);
 }
 
 // ---- The end ------------------------------------------------------------------------------------
 
+template <class... Message>
+bool session::part_with(Message... message) {
+  if (!std::exchange(is_open_, false))
+    return false;
+  caf::anon_send(std::exchange(handles_->actor, {}), message...);
+  return true;
+}
+
 void session::close(const failure& why, reply then) {
-  const auto call = expect(std::move(then));
-  if (const auto gone = std::exchange(actor_, caf::actor{}))
-    caf::anon_send(gone, atom::close_v, call);
-  else
-    own_port()->answer(call, done{});
+  if (const auto call = expect(std::move(then)); !part_with(atom::close_v, call))
+    own_port()->respond(call, done{});
   if (!ended_)
     ended_ = why;
 }
 
 void session::vanish(const failure& why) {
-  if (const auto gone = std::exchange(actor_, caf::actor{}))
-    caf::anon_send(gone, atom::vanished_v);
+  part_with(atom::vanished_v);
   if (!ended_)
     ended_ = why;
 }
 
 void session::abandon() {
   vanish({ec::stopping, "the connection was closed"});
-  supervisor_ = {};
+  handles_->supervisor = {};
   // Last, because the callbacks may hold whoever holds this session.
   const auto self = std::move(detached_);
   std::exchange(calls_, {}).clear();
@@ -269,7 +288,7 @@ void session::abandon() {
 
 void session::detach() {
   vanish({ec::stopping, "the connection was closed"});
-  supervisor_ = {};
+  handles_->supervisor = {};
   calls_.erase(opening_call);
   if (calls_.empty())
     return;

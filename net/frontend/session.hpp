@@ -2,6 +2,8 @@
 // answers. Protocols use `producer`, `subscription` and `admin_client` instead. On the loop.
 #pragma once
 
+#include "actors/admin/call_row.hpp"
+#include "actors/rules/serving/requests.hpp"
 #include "net/frontend/loop.hpp"
 
 namespace waybill::frontend {
@@ -15,15 +17,15 @@ struct call_timeout {
 };
 
 /// Null: the answer is no failure.
-[[nodiscard]] inline const failure* failure_in(const client_answer& answer) {
+[[nodiscard]] inline const failure* failure_in(const session_answer& answer) {
   return std::get_if<failure>(&answer);
 }
 
 class session final : public std::enable_shared_from_this<session> {
 public:
-  using reply = std::function<void(client_answer&&)>;
+  using reply = std::function<void(session_answer&&)>;
 
-  /// Hears what an open session says beside its answers, as in `client_port`.
+  /// Hears what an open session says beside its answers, as in `session_port`.
   class listener {
   public:
     virtual void delivered(chunks /*what*/) {}
@@ -39,10 +41,12 @@ public:
   };
 
   /// Use `std::make_shared`. `owner` calls `abandon` or `detach` before it ends.
-  session(loop& on, call_timeout timeout, listener& owner)
-      : loop_{on}, timeout_{timeout}, owner_{&owner} {}
+  session(loop& on, call_timeout timeout, listener& owner);
+  ~session();
+  session(const session&) = delete;
+  session& operator=(const session&) = delete;
 
-  [[nodiscard]] bool is_open() const { return static_cast<bool>(actor_); }
+  [[nodiscard]] bool is_open() const { return is_open_; }
   /// Why the session is over; null: it is open, or being opened.
   [[nodiscard]] const failure* ended() const { return ended_ ? &*ended_ : nullptr; }
 
@@ -55,7 +59,7 @@ public:
 
   // ---- Calls. `then` gets one answer, later; it may be empty. Without an open session that answer
   // is a failure.
-  void ask(admin_call request, reply then);
+  void ask(admin_request request, reply then);
   void publish(std::uint32_t partition, batch_number number, batch_number previous,
                shared_bytes batch, reply then);
   void prepare(std::uint32_t partition, batch_number number, batch_number previous,
@@ -82,32 +86,43 @@ public:
 
 private:
   class port;
+  struct handles;
   struct pending_call {
     reply then;
     milliseconds deadline;
   };
-  [[nodiscard]] const port_ptr& own_port();
+  [[nodiscard]] const std::shared_ptr<port>& own_port();
   [[nodiscard]] call_id expect(reply then);
   /// @returns false: the call has been failed instead
   [[nodiscard]] bool may_send(call_id call);
-  /// Empty: the opening is over, or has just been refused.
-  [[nodiscard]] session_supervisor_actor supervisor_for_opening();
+  /// Sends the message that opens the session, unless the opening is over or is refused now.
+  template <class Verb, class... Request>
+  void ask_supervisor(Verb verb, Request... request);
+  /// Tells the actor, if there is one, and forgets it. @returns whether there was one
+  template <class... Message>
+  bool part_with(Message... message);
   void need_ticks();
-  void answer(call_id call, client_answer what);
+  void answer(call_id call, session_answer what);
   void end(const failure& why);
 
   loop& loop_;
   const call_timeout timeout_;
   listener* const owner_; ///< is called only while the session is open
-  port_ptr port_;
-  caf::actor actor_;
-  caf::actor_addr supervisor_; ///< while it owes the answer to the opening
+  std::shared_ptr<port> port_;
+  const std::unique_ptr<handles> handles_;
   std::optional<failure> ended_;
   std::map<call_id, pending_call> calls_;
   call_id last_call_;
-  bool is_watched_ = false;
+  bool is_open_ = false, is_watched_ = false;
   std::shared_ptr<session> detached_; ///< this, while its calls outlive its owner
 };
+
+/// The outcome of a request whose type was erased on the way.
+template <class Answer>
+task<result<Answer>> typed(task<model::any_answer> answer) {
+  const auto outcome = co_await answer;
+  co_return model::typed<Answer>(outcome);
+}
 
 /// Administrative calls over a session that is opened when needed, and again after it has failed.
 /// It checks no grants: that is `client_context::ask`. On the loop.
@@ -120,7 +135,13 @@ public:
 
   /// Opens the session ahead of the first call. @errors `stopping`
   void connect(callback<result<void>> then);
-  void ask(admin_call request, session::reply then);
+  void send(admin_request request, session::reply then);
+  /// In the node's own name. @param user for whom it asks, as the trash is to show
+  void ask(model::any_request request, model::answer_handler then, std::string user = {});
+  template <model::request_struct Request, class Then>
+  void ask(Request request, Then then) {
+    ask(model::erased(std::move(request)), model::expecting<Request>(std::move(then)));
+  }
   /// Pending calls are never answered.
   void close();
 

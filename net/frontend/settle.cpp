@@ -1,5 +1,6 @@
 // Leases that have outlived their subscription go from whatever node to their partitions' leaders,
 // which alone know them.
+#include "actors/context.hpp"
 #include "net/frontend/client_context.hpp"
 
 namespace waybill::frontend {

@@ -1,6 +1,7 @@
 // A consumer session's deliveries and calls.
 #include "net/frontend/subscription.hpp"
 
+#include "actors/figures/client_info.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "config/lent_thread.hpp"
 #include "net/frontend/client_context.hpp"
@@ -15,7 +16,7 @@ template <class Answer>
 session::reply expecting(callback<result<Answer>> then) {
   if (!then)
     return {};
-  return [then = std::move(then)](client_answer&& answer) {
+  return [then = std::move(then)](session_answer&& answer) {
     if (const auto* const why = failure_in(answer))
       then(*why);
     else if constexpr (std::is_void_v<Answer>)
@@ -45,12 +46,12 @@ subscription::subscription(std::shared_ptr<client_context> client, subscribe_cal
                                options.prefetch.value_or(request.credit_messages)};
   open(
       std::move(refusal), [request = std::move(request)](session& to) { to.open(request); },
-      [this, consumer, then = std::move(then)](client_answer&& answer) {
-        const auto* const joined = std::get_if<subscribed>(&answer);
+      [this, consumer, then = std::move(then)](session_answer&& answer) {
+        const auto* const joined = std::get_if<subscription_info>(&answer);
         if (!joined)
           return then(std::get<failure>(answer));
         list_as(consumer);
-        then(subscription_info{joined->lease, joined->partitions, joined->topic, joined->created});
+        then(*joined);
       });
 }
 
@@ -76,7 +77,7 @@ void subscription::delivered(chunks what) {
 
 void subscription::suspend() {
   suspension_ = std::make_shared<bool>(false);
-  session_->pause([is_known = suspension_](client_answer&& answer) {
+  session_->pause([is_known = suspension_](session_answer&& answer) {
     *is_known = failure_in(answer) == nullptr;
   });
   has_had_room_ = false;

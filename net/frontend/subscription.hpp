@@ -20,13 +20,6 @@ struct subscription_options {
   bool yields_memory = false;
 };
 
-struct subscription_info {
-  milliseconds lease{};
-  std::uint32_t partitions = 0;
-  topic_id topic;
-  std::vector<std::uint32_t> created{}; ///< as in `subscribed`
-};
-
 /// None of these may destroy the subscription; they defer that with `loop::later`.
 class subscription_listener {
 public:
@@ -37,7 +30,7 @@ public:
   [[nodiscard]] virtual bool is_client_alive() { return true; }
   /// What was delivered of this partition is leased no longer, and has left the buffer.
   virtual void leases_ended(std::uint32_t /*partition*/) {}
-  /// As in `client_port`.
+  /// As in `session_port`.
   virtual void group_created(std::uint32_t /*partition*/) {}
   /// The node has ended the subscription; `not_allowed`: its grant was revoked.
   virtual void ended(const failure& why) = 0;

@@ -2,6 +2,7 @@
 #include "net/frontend/user_requests.hpp"
 
 #include "net/frontend/client_context.hpp"
+#include "net/model/calls.hpp"
 
 namespace waybill::frontend {
 
@@ -131,10 +132,8 @@ user_info info_of(const user_details& details) {
   return info;
 }
 
-} // namespace
-
-void serve(client_context& client, const model::list_users_request& /*request*/,
-           const model::answer_handler& then) {
+void serve_list(client_context& client, const model::list_users_request& /*request*/,
+                const model::answer_handler& then) {
   client.list_users([then](const result<user_list>& found) {
     if (!found)
       return then(found.error());
@@ -145,8 +144,8 @@ void serve(client_context& client, const model::list_users_request& /*request*/,
   });
 }
 
-void serve(client_context& client, const model::change_user_request& request,
-           const model::answer_handler& then) {
+void serve_change(client_context& client, const model::change_user_request& request,
+                  const model::answer_handler& then) {
   const auto checked = change_checker{}.check(request);
   if (!checked) // only an administrator hears what is wrong with it
     return client.authorize({need{}}, [then, why = checked.error()](const result<void>& granted) {
@@ -160,8 +159,8 @@ void serve(client_context& client, const model::change_user_request& request,
   });
 }
 
-void serve(client_context& client, const model::ban_node_request& request,
-           const model::answer_handler& then) {
+void serve_ban(client_context& client, const model::ban_node_request& request,
+               const model::answer_handler& then) {
   using enum client_context::node_ban;
   client.ban_node(request.node, request.banned ? imposed : lifted,
                   [then](const result<void>& outcome) {
@@ -169,6 +168,14 @@ void serve(client_context& client, const model::ban_node_request& request,
                       return then(outcome.error());
                     then(model::erased_answer<model::ban_node_request>({}));
                   });
+}
+
+} // namespace
+
+void add_user_calls(loop& to) {
+  to.add_call<model::list_users_request>(serve_list);
+  to.add_call<model::change_user_request>(serve_change);
+  to.add_call<model::ban_node_request>(serve_ban);
 }
 
 } // namespace waybill::frontend

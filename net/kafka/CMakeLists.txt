@@ -1,3 +1,5 @@
+add_subdirectory(rules)
+
 # The gateway for Kafka's protocol, on the frontend.
 add_library(waybill_kafka STATIC
   admin_handlers.cpp broker_registry.cpp connection.cpp connection_login.cpp gateway.cpp handlers.cpp
@@ -7,4 +9,4 @@ add_library(waybill_kafka STATIC
 target_link_libraries(waybill_kafka PUBLIC waybill_frontend PRIVATE waybill_kafka_rules)
 # g++ 12 loses track of which kind an answer's variant holds.
 target_compile_options(waybill_kafka PRIVATE -Wno-maybe-uninitialized)
-waybill_units(waybill_kafka PRECOMPILED caf HOT connection "^(connection|produce_handler)[.]")
+waybill_units(waybill_kafka HOT connection "^(connection|produce_handler)[.]")

@@ -1,6 +1,7 @@
 // Metadata, DescribeCluster, and the requests about topics and their settings.
-#include "actors/rules/kafka/group_coordinator.hpp"
 #include "net/kafka/handlers.hpp"
+#include "net/kafka/rules/group_coordinator.hpp"
+#include "net/model/calls.hpp"
 
 namespace waybill::kafka {
 
@@ -15,9 +16,9 @@ struct replica_counts {
 
 /// A client may ask for more, and gets no fewer.
 replica_counts default_replicas(const exchange& call) {
-  const auto& cluster = call.client.node().context->cluster;
-  const bool is_alone = cluster.is_single_node && call.gateway.brokers.node_count() == 1;
-  return cluster.is_clustered && !is_alone ? replica_counts{3, 2} : replica_counts{1, 1};
+  const auto& node = call.client.node();
+  const bool is_alone = node.is_single_node() && call.gateway.brokers.node_count() == 1;
+  return node.is_clustered() && !is_alone ? replica_counts{3, 2} : replica_counts{1, 1};
 }
 
 bool is_open_topic(const resource& which) {
@@ -25,18 +26,16 @@ bool is_open_topic(const resource& which) {
 }
 
 /// No call here is about one partition, so none tells the client to find another leader.
-status admin_status(const client_answer& answer) {
-  const auto* const why = frontend::failure_in(answer);
-  if (!why)
-    return {};
-  if (why->code == ec::bad_argument)
-    return {error::invalid_config, why->detail};
-  return retry_can_help(why->code) ? status{error::request_timed_out, why->detail}
-                                   : status_of(*why);
+status admin_status(const failure& why) {
+  if (why.code == ec::bad_argument)
+    return {error::invalid_config, why.detail};
+  return retry_can_help(why.code) ? status{error::request_timed_out, why.detail} : status_of(why);
 }
 
-std::function<void(client_answer&)> status_receiver(resource& into) {
-  return [&into](client_answer& answer) { into.outcome = admin_status(answer); };
+auto status_receiver(resource& into) {
+  return [&into](const result<model::none>& answer) {
+    into.outcome = answer ? status{} : admin_status(answer.error());
+  };
 }
 
 frontend::task<> refuse_ungranted(exchange& call, admin_message& message, need::kind what) {
@@ -54,10 +53,10 @@ frontend::task<> resolve_topic_ids(exchange& call, admin_message& message) {
   if (std::ranges::none_of(message.resources, &resource::has_only_id))
     co_return;
   call_batch calls{call.client};
-  calls.add(list_leaders_call{}, [&message](client_answer& answer) {
+  calls.add(model::resolve_topics_request{}, [&message](const result<resolved_list>& answer) {
     names_by_id names;
-    if (const auto* const all = std::get_if<topic_list>(&answer))
-      for (const auto& each : *all)
+    if (answer)
+      for (const auto& each : *answer)
         names[each->id] = each->name;
     for (auto& each : message.resources) {
       if (!each.has_only_id())
@@ -65,26 +64,26 @@ frontend::task<> resolve_topic_ids(exchange& call, admin_message& message) {
       if (const auto found = names.find(topic_id_of(each.id)); found != names.end())
         each.name = found->second;
       else
-        each.outcome =
-            frontend::failure_in(answer) ? admin_status(answer) : status{error::unknown_topic_id};
+        each.outcome = answer ? status{error::unknown_topic_id} : admin_status(answer.error());
     }
   });
   co_await calls.run();
 }
 
 /// @param views gets one for each resource; null: it has failed, or is no topic
-frontend::task<> look_up_topics(exchange& call, admin_message& message, topic_list& views) {
+frontend::task<> look_up_topics(exchange& call, admin_message& message, resolved_list& views) {
   views.resize(message.resources.size());
   call_batch calls{call.client};
   for (std::size_t i = 0; i < views.size(); ++i)
     if (auto& each = message.resources[i]; is_open_topic(each) && !views[i])
-      calls.add(find_leaders_call{each.name}, [&each, &view = views[i]](client_answer& answer) {
-        each.outcome = admin_status(answer);
-        if (each.outcome.is_ok()) {
-          view = std::get<topic_ptr>(answer);
-          each.id = uuid_of(view->id);
-        }
-      });
+      calls.add(model::resolve_topic_request{each.name},
+                [&each, &view = views[i]](const result<resolved_ptr>& answer) {
+                  each.outcome = answer ? status{} : admin_status(answer.error());
+                  if (each.outcome.is_ok()) {
+                    view = *answer;
+                    each.id = uuid_of(view->id);
+                  }
+                });
   co_await calls.run();
 }
 
@@ -110,7 +109,7 @@ status check_changes(const exchange& call, const resource& topic) {
   for (const auto& each : topic.changes) {
     // An older node would take the records' timestamps for headers.
     if (each.name == "message.timestamp.type" && each.value == "LogAppendTime" &&
-        !call.client.node().context->has_version(cluster_version_0_3))
+        !call.client.node().has_version(cluster_version_0_3))
       return {error::invalid_config, needs_version(cluster_version_0_3, "LogAppendTime").detail};
     if (each.name == "max.message.bytes" && each.value &&
         each.what == config_change::operation::set &&
@@ -146,7 +145,7 @@ status check_counts(const exchange& call, const resource& topic) {
 }
 
 /// Gives `topic` its outcome, and the counts and settings that it would have.
-create_topic_call plan_topic(const exchange& call, resource& topic) {
+model::create_topic_with_request plan_topic(const exchange& call, resource& topic) {
   const auto& bounds = call.client.node().bounds();
   config_map configs;
   for (const auto& each :
@@ -167,12 +166,11 @@ create_topic_call plan_topic(const exchange& call, resource& topic) {
     topic.outcome = {error::invalid_config, "min.insync.replicas exceeds the replication factor"};
   else
     topic.configs = describe_topic_configs(configs, retention, min_in_sync, bounds);
-  return {topic.name,
-          {.partitions = static_cast<std::uint32_t>(topic.partition_count),
-           .replicas = static_cast<std::uint32_t>(topic.replica_count),
-           .min_in_sync = min_in_sync,
-           .retention = {retention.keep, retention.age, retention.bytes},
-           .kafka = {.partitioner = key_partitioner::murmur2, .configs = std::move(configs)}}};
+  return {{topic.name,
+           static_cast<std::uint32_t>(topic.partition_count),
+           {retention.keep, retention.age, retention.bytes},
+           {static_cast<std::uint32_t>(topic.replica_count), min_in_sync}},
+          {.partitioner = key_partitioner::murmur2, .configs = std::move(configs)}};
 }
 
 frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
@@ -195,13 +193,12 @@ frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
                                     "\" is not created yet: a node is starting, or has replicas "
                                     "that await `waybill cluster adopt`");
     // Waiting for the coordinator would hold up the connection's other requests.
-    if (may_be_lost || !client.node().context->coordinator_up ||
-        ++created > auto_created_topics_max) {
+    if (may_be_lost || !client.node().is_coordinator_up() || ++created > auto_created_topics_max) {
       each.outcome.code = error::leader_not_available;
       continue;
     }
-    calls.add(plan_topic(call, each), [&each, &client](client_answer& answer) {
-      const auto* const why = frontend::failure_in(answer);
+    calls.add(plan_topic(call, each), [&each, &client](const result<model::none>& answer) {
+      const auto* const why = answer ? nullptr : &answer.error();
       if (why && (why->code == ec::topic_exists || retry_can_help(why->code)))
         each.outcome.code = error::leader_not_available;
       else if (why)
@@ -272,16 +269,16 @@ frontend::task<> handle_metadata(exchange& call) {
   if (!call.in.good())
     co_return;
   co_await await_registration(call);
-  topic_list views;
+  resolved_list views;
   if (message.wants_all) {
     call_batch calls{call.client};
-    calls.add(list_leaders_call{}, [&call, &views](client_answer& answer) {
-      if (auto* const all = std::get_if<topic_list>(&answer))
-        views = std::move(*all);
-      else
-        call.unanswerable =
-            std::get<failure>(answer).detail; // no topics would mean all are deleted
-    });
+    calls.add(model::resolve_topics_request{},
+              [&call, &views](const result<resolved_list>& answer) {
+                if (answer)
+                  views = *answer;
+                else
+                  call.unanswerable = answer.error().detail; // no topics would mean all are deleted
+              });
     co_await calls.run();
     for (const auto& each : views)
       message.resources.push_back({.name = each->name, .id = uuid_of(each->id)});
@@ -324,21 +321,22 @@ frontend::task<> handle_create_topics(exchange& call) {
     co_await refuse_ungranted(call, message, need::kind::manage);
   call_batch creations{call.client}, lookups{call.client};
   for (auto& each : message.resources) {
-    auto creation = each.outcome.is_ok() ? plan_topic(call, each) : create_topic_call{};
+    auto creation =
+        each.outcome.is_ok() ? plan_topic(call, each) : model::create_topic_with_request{};
     if (each.outcome.is_ok() && !message.only_validates)
       creations.add(std::move(creation), status_receiver(each));
   }
   co_await creations.run();
   for (auto& each : message.resources)
     if (each.outcome.is_ok())
-      lookups.add(find_leaders_call{each.name}, [&each, &message](client_answer& answer) {
-        const auto* const found = std::get_if<topic_ptr>(&answer);
-        if (found && message.only_validates)
-          each.outcome = {error::topic_already_exists,
-                          "topic \"" + each.name + "\" already exists"};
-        else if (found)
-          each.id = uuid_of((*found)->id);
-      });
+      lookups.add(model::resolve_topic_request{each.name},
+                  [&each, &message](const result<resolved_ptr>& answer) {
+                    if (answer && message.only_validates)
+                      each.outcome = {error::topic_already_exists,
+                                      "topic \"" + each.name + "\" already exists"};
+                    else if (answer)
+                      each.id = uuid_of((*answer)->id);
+                  });
   co_await lookups.run();
   write_create_topics(call.out, message);
 }
@@ -351,7 +349,8 @@ frontend::task<> handle_delete_topics(exchange& call) {
   call_batch calls{call.client};
   for (auto& each : message.resources)
     if (each.outcome.is_ok())
-      calls.add(delete_topic_call{each.name, topic_id_of(each.id)}, status_receiver(each));
+      calls.add(model::remove_topic_request{each.name, topic_id_of(each.id)},
+                status_receiver(each));
   co_await calls.run();
   write_delete_topics(call.out, message);
 }
@@ -360,7 +359,7 @@ frontend::task<> handle_describe_configs(exchange& call) {
   auto message = read_describe_configs(call.in);
   if (!call.in.good())
     co_return;
-  topic_list views;
+  resolved_list views;
   co_await refuse_ungranted(call, message, need::kind::know);
   co_await look_up_topics(call, message, views);
   for (std::size_t i = 0; i < views.size(); ++i) {
@@ -380,7 +379,7 @@ frontend::task<> handle_alter_configs(exchange& call, alteration how) {
     co_return;
   if (message.only_validates)
     co_await refuse_ungranted(call, message, need::kind::manage);
-  topic_list views;
+  resolved_list views;
   co_await look_up_topics(call, message, views);
   call_batch calls{call.client};
   for (std::size_t i = 0; i < views.size(); ++i) {
@@ -391,10 +390,10 @@ frontend::task<> handle_alter_configs(exchange& call, alteration how) {
     auto plan = plan_alteration({now.kafka.configs, now.retention, now.min_in_sync}, how,
                                 each.changes, call.client.node().bounds());
     each.outcome = plan.outcome.is_ok() ? check_changes(call, each) : std::move(plan.outcome);
-    topic_update update{.retention = {plan.keep, plan.age, plan.bytes},
-                        .kafka_configs = std::move(plan.configs)};
     if (each.outcome.is_ok() && !message.only_validates)
-      calls.add(set_topic_call{each.name, std::move(update)}, status_receiver(each));
+      calls.add(model::alter_topic_request{each.name, plan.keep, plan.age, plan.bytes,
+                                           std::move(plan.configs)},
+                status_receiver(each));
   }
   co_await calls.run();
   write_alter_configs(call.out, message);

@@ -2,6 +2,7 @@
 #include "net/kafka/broker_registry.hpp"
 
 #include "storage/model/kafka_epochs.hpp"
+#include "storage/store.hpp"
 #include "tls/authority.hpp"
 
 namespace waybill::kafka {
@@ -22,21 +23,17 @@ std::string draw_cluster_id() { return tls::random_text(21) + "A"; }
 } // namespace
 
 broker_registry::broker_registry(frontend::loop& home, const gateway_options& options)
-    : home_{home}, self_{0,
-                         home.node().context->node,
-                         home.node().context->process,
-                         options.host,
-                         options.port,
-                         options.rack},
+    : home_{home},
+      self_{0, home.node().name(), home.node().process(), options.host, options.port, options.rack},
       admin_{home, {home.node().bounds().storage.request_timeout}}, metadata_{home},
       connected_at_{home.now()} {
-  const auto& node = *home.node().context;
+  const auto& node = home.node();
   metadata_.subscribe(broker_table_prefix, std::bind_front(&broker_registry::take_table, this));
   metadata_.subscribe("topics/", [this](const metadata_news&) { note_changed_logs(); });
-  has_partitions_ = !node.cluster.is_clustered;
-  if (node.cluster.is_clustered) {
+  has_partitions_ = !node.is_clustered();
+  if (node.is_clustered()) {
     metadata_.subscribe("partitions/", std::bind_front(&broker_registry::take_partitions, this));
-    for (const auto& [id, each] : node.data->recovered())
+    for (const auto& [id, each] : node.data().recovered())
       unknown_replicas_.emplace(id.topic, id);
   }
   tick();
@@ -66,17 +63,18 @@ std::string broker_registry::cluster_id() const {
 }
 
 std::vector<partition_metadata>
-broker_registry::partitions_of(const topic_view& topic, std::span<const broker_info> listed) const {
+broker_registry::partitions_of(const resolved_topic& topic,
+                               std::span<const broker_info> listed) const {
   std::vector<partition_metadata> all(topic.partitions.size());
   const std::lock_guard lock{guard_};
   for (std::uint32_t number = 0; number < all.size(); ++number) {
     auto& told = all[number];
     const auto& place = topic.partitions[number];
     if (const auto leader = std::ranges::find(listed, place.node, &broker_info::node);
-        place.leader && leader != listed.end()) {
+        place.has_leader && leader != listed.end()) {
       told.leader = leader->id;
       // A client would take an older node's answer, which has none, for outdated.
-      if (home_.node().context->has_version(cluster_version_0_3))
+      if (home_.node().has_version(cluster_version_0_3))
         told.leader_epoch = leader_epoch_of(place.leading);
     }
     const auto found = replicas_.find(partition_key({topic.id, number}));
@@ -147,14 +145,13 @@ void broker_registry::list_logs() {
   if (logs_listed_at_ > logs_settled_at_ || std::exchange(is_listing_logs_, true))
     return;
   logs_listed_at_ = home_.now();
-  admin_.ask(list_leaders_call{}, [this](client_answer&& answer) {
+  admin_.ask(model::resolve_topics_request{}, [this](const result<resolved_list>& answer) {
     is_listing_logs_ = false;
-    const auto* const topics = std::get_if<topic_list>(&answer);
-    if (!topics)
+    if (!answer)
       return note_changed_logs();
     const std::lock_guard lock{guard_};
     log_identities all;
-    for (const auto& topic : *topics) {
+    for (const auto& topic : *answer) {
       auto& identity = all[topic->name] = topic->id.value;
       for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
         if (const auto found = replicas_.find(partition_key({topic->id, number}));
@@ -174,10 +171,10 @@ void broker_registry::check_peers() {
       continue;
     if (each.reachable)
       ++reached;
-    else if (each.record.process != process_id{})
+    else if (each.process != process_id{})
       ++unreached;
   }
-  if (reached > unreached || (reached == unreached && home_.node().context->coordinator_up))
+  if (reached > unreached || (reached == unreached && home_.node().is_coordinator_up()))
     connected_at_ = home_.now();
   const bool is_cut_off = home_.now() - connected_at_ >= cut_off_after;
   if (is_cut_off_.exchange(is_cut_off) == is_cut_off)
@@ -193,30 +190,31 @@ void broker_registry::tick() {
   check_replicas();
   list_logs();
   start_update();
-  if (!home_.node().context->cluster.is_clustered || std::exchange(is_listing_nodes_, true))
+  if (!home_.node().is_clustered() || std::exchange(is_listing_nodes_, true))
     return;
-  admin_.ask(list_nodes_call{}, [this](client_answer&& answer) {
-    is_listing_nodes_ = false;
-    if (auto* const nodes = std::get_if<node_list>(&answer)) {
-      nodes_ = std::move(*nodes);
-      node_count_ = std::max<std::size_t>(
-          1, std::ranges::count(nodes_, membership::active, &node_view::state));
-      check_peers();
-      list_live();
-    }
-  });
+  admin_.ask(
+      model::list_members_request{}, [this](result<std::vector<model::cluster_member>> nodes) {
+        is_listing_nodes_ = false;
+        if (nodes) {
+          nodes_ = std::move(*nodes);
+          node_count_ = std::max<std::size_t>(
+              1, std::ranges::count(nodes_, membership::active, &model::cluster_member::state));
+          check_peers();
+          list_live();
+        }
+      });
 }
 
 void broker_registry::check_replicas() {
   if (unknown_replicas_.empty() || std::exchange(is_listing_topics_, true))
     return;
-  admin_.ask(list_leaders_call{}, [this](client_answer&& answer) {
+  admin_.ask(model::resolve_topics_request{}, [this](const result<resolved_list>& answer) {
     is_listing_topics_ = false;
-    if (const auto* const topics = std::get_if<topic_list>(&answer))
-      for (const auto& each : *topics)
+    if (answer)
+      for (const auto& each : *answer)
         unknown_replicas_.erase(each->id);
     const auto is_deleted = [this](partition_id id) {
-      const auto found = home_.node().context->data->current(id);
+      const auto found = home_.node().data().current(id);
       return !found && found.error().code == ec::unknown_partition;
     };
     while (!unknown_replicas_.empty() && is_deleted(unknown_replicas_.begin()->second))
@@ -231,14 +229,14 @@ void broker_registry::list_live() {
   const std::lock_guard lock{guard_};
   live_.clear();
   for (const auto& each : table_.brokers) {
-    const auto node = std::ranges::find(nodes_, each.node, &node_view::name);
+    const auto node = std::ranges::find(nodes_, each.node, &model::cluster_member::name);
     if (node != nodes_.end() && node->state == membership::removed && each.node != self_.node)
       continue;
     if (each.process == no_process)
       continue;
     if (each.process == self_.process ||
-        (node != nodes_.end() && (node->record.process == each.process ||
-                                  (node->record.process == process_id{} && node->reachable))))
+        (node != nodes_.end() &&
+         (node->process == each.process || (node->process == process_id{} && node->reachable))))
       live_.push_back(each);
   }
 }
@@ -255,8 +253,7 @@ void broker_registry::start_update() {
   const auto* const entered = table_.find(self_.node);
   const bool is_current = entered && entered->process == own_process() &&
                           entered->has_unknown_replicas == !unknown_replicas_.empty();
-  if (updating_.is_running() || !is_listed_ ||
-      !home_.node().context->has_version(cluster_version_0_2) ||
+  if (updating_.is_running() || !is_listed_ || !home_.node().has_version(cluster_version_0_2) ||
       (is_current && !needs_producer_ids()))
     return;
   updating_ = update();

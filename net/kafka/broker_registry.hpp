@@ -2,10 +2,11 @@
 // leaders. No call waits for the coordinator. Source: docs/internals/architecture.md.
 #pragma once
 
-#include "actors/rules/kafka/admin_messages.hpp"
+#include "actors/admin/protocol_requests.hpp"
 #include "net/frontend/loop_metadata.hpp"
 #include "net/kafka/gateway.hpp"
 #include "net/kafka/request.hpp"
+#include "net/kafka/rules/admin_messages.hpp"
 
 namespace waybill::kafka {
 
@@ -25,7 +26,7 @@ public:
   [[nodiscard]] std::size_t node_count() const { return node_count_; }
   /// A leader that is not among `listed` counts as none.
   [[nodiscard]] std::vector<partition_metadata>
-  partitions_of(const topic_view& topic, std::span<const broker_info> listed) const;
+  partitions_of(const resolved_topic& topic, std::span<const broker_info> listed) const;
   /// None: the block is used up, and the coordinator has not granted another yet.
   [[nodiscard]] std::optional<std::int64_t> take_producer_id();
 
@@ -53,7 +54,7 @@ private:
   frontend::admin_client admin_;
   frontend::loop_metadata metadata_;
   bool is_listed_ = false; ///< the table has been read
-  node_list nodes_;
+  std::vector<model::cluster_member> nodes_;
   /// A replica of each stored topic that the coordinator has not listed since the node's start.
   std::map<topic_id, partition_id> unknown_replicas_;
   bool is_listing_nodes_ = false, is_listing_topics_ = false;

@@ -32,8 +32,7 @@ bool is_served_when_cut_off(const request_header& header) {
 } // namespace
 
 connection::connection(gateway_state& gateway, frontend::accepted_socket socket)
-    : frontend::connection{std::move(socket)}, gateway_{gateway},
-      metrics_{*on().node().context->figures->kafka},
+    : frontend::connection{std::move(socket)}, gateway_{gateway}, metrics_{on().node().kafka()},
       admin_{std::make_shared<frontend::admin_client>(
           on(), frontend::call_timeout{on().node().bounds().kafka.fetch_wait_max +
                                        on().node().bounds().storage.request_timeout})} {
@@ -131,7 +130,7 @@ kj::Promise<void> connection::read_rest(std::size_t size) {
 }
 
 bool connection::check_next(std::size_t size) {
-  const auto& node = *on().node().context;
+  const auto& node = on().node();
   const bool is_opening = next_.kind() == api_kind::opening;
   if (!node.has_version(cluster_version_0_2)) {
     log_refusal(needs_version(cluster_version_0_2, "Kafka's protocol").detail);
@@ -141,7 +140,7 @@ bool connection::check_next(std::size_t size) {
     log_refusal("this node cannot reach most other nodes, so Kafka's clients have to use those");
     return false;
   }
-  if (size > node.bounds.kafka.request_bytes_max)
+  if (size > node.bounds().kafka.request_bytes_max)
     reject(next_, "has " + std::to_string(size) + " bytes, more than kafka.request-bytes-max");
   else if (stage_ != login_stage::sasl_frames && !next_.header.is_served())
     reject(next_, "is not supported");

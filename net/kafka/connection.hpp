@@ -2,9 +2,9 @@
 // loop. Source: docs/internals/architecture.md.
 #pragma once
 
-#include "actors/rules/kafka/apis.hpp"
 #include "net/kafka/handlers.hpp"
 #include "net/kafka/produce_handler.hpp"
+#include "net/kafka/rules/apis.hpp"
 
 namespace waybill::kafka {
 

@@ -1,7 +1,8 @@
 // Gathers the answers of admin sessions.
 #include "net/kafka/group_calls.hpp"
 
-#include "actors/rules/amqp/names.hpp"
+#include "net/model/calls.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill::kafka {
 
@@ -15,27 +16,30 @@ failure partition_is_silent() {
   return {ec::timed_out, "a partition's leader has not answered in time; try again"};
 }
 
-frontend::task<client_answer> ask_as_node(frontend::loop& on, admin_call call) {
-  const frontend::pending<client_answer> answer{on};
-  on.shared_admin()->ask(std::move(call), answer.callback());
+frontend::task<model::any_answer> ask_with_timeout(frontend::loop& on, model::any_request request) {
+  const frontend::pending<model::any_answer> answer{on};
+  on.shared_admin()->ask(std::move(request), answer.callback());
   const auto timer =
       on.start_timer(partition_timeout, [answer] { answer.give(partition_is_silent()); });
   co_return co_await answer;
 }
 
+template <class Request>
+frontend::task<model::response<Request>> ask_as_node(frontend::loop& on, Request request) {
+  return frontend::typed<typename Request::answer>(
+      ask_with_timeout(on, model::erased(std::move(request))));
+}
+
 } // namespace
 
 frontend::task<offset_results> ask_partitions(frontend::loop& on, frontend::client_context* client,
-                                              std::vector<group_offset_call> calls) {
+                                              std::vector<model::group_offset_request> calls) {
   const auto results = std::make_shared<offset_results>(calls.size(), partition_is_silent());
   const auto missing = std::make_shared<std::size_t>(calls.size());
   const frontend::pending<bool> over{on};
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    const auto then = [results, missing, over, i](const client_answer& answer) {
-      if (const auto* const why = frontend::failure_in(answer))
-        (*results)[i] = *why;
-      else
-        (*results)[i] = std::get<offset_result>(answer);
+    const auto then = [results, missing, over, i](result<offset_result> answer) {
+      (*results)[i] = std::move(answer);
       if (--*missing == 0)
         over.give(true);
     };
@@ -52,22 +56,22 @@ frontend::task<offset_results> ask_partitions(frontend::loop& on, frontend::clie
 
 frontend::task<offset_results> ask_topic(frontend::loop& on, std::string topic,
                                          offset_request request) {
-  auto lookup = ask_as_node(on, find_leaders_call{topic});
+  auto lookup = ask_as_node(on, model::resolve_topic_request{topic});
   const auto found = co_await lookup;
-  if (const auto* const why = frontend::failure_in(found))
-    co_return offset_results(1, *why);
-  std::vector<group_offset_call> calls;
-  for (std::uint32_t i = 0; i < std::get<topic_ptr>(found)->partitions.size(); ++i)
+  if (!found)
+    co_return offset_results(1, found.error());
+  std::vector<model::group_offset_request> calls;
+  for (std::uint32_t i = 0; i < (*found)->partitions.size(); ++i)
     calls.push_back({topic, i, request});
   co_return co_await ask_partitions(on, nullptr, std::move(calls));
 }
 
 frontend::task<bool> hand_back(frontend::loop& on, std::string topic, std::string group) {
-  set_group_call call{std::move(topic), std::move(group), {}};
-  call.change.kind = group_kind::leases;
+  model::configure_group_request call{std::move(topic), std::move(group), {}};
+  call.policy.kind = group_kind::leases;
   auto change = ask_as_node(on, std::move(call));
   const auto done = co_await change;
-  co_return !frontend::failure_in(done);
+  co_return static_cast<bool>(done);
 }
 
 std::optional<failure> refusal_of_queue_group(frontend::loop& on, const std::string& topic,
@@ -80,12 +84,12 @@ std::optional<failure> refusal_of_queue_group(frontend::loop& on, const std::str
 }
 
 static frontend::task<group_survey> survey_groups(frontend::loop& on) {
-  auto listing = ask_as_node(on, list_topics_call{});
+  auto listing = ask_as_node(on, model::inspect_topics_request{});
   const auto listed = co_await listing;
-  group_survey survey{!frontend::failure_in(listed)};
+  group_survey survey{static_cast<bool>(listed)};
   if (!survey.has_answer)
     co_return survey;
-  for (const auto& topic : std::get<std::vector<topic_details>>(listed)) {
+  for (const auto& topic : *listed) {
     survey.partitions[topic.name] = topic.partitions.size();
     for (const auto& partition : topic.partitions)
       for (const auto& view : partition.groups) {
@@ -133,14 +137,14 @@ frontend::task<> shared_surveys::run() {
 }
 
 frontend::task<std::optional<partition_names>> find_leaderless(frontend::loop& on) {
-  auto listing = ask_as_node(on, list_leaders_call{});
+  auto listing = ask_as_node(on, model::resolve_topics_request{});
   const auto listed = co_await listing;
-  if (frontend::failure_in(listed))
+  if (!listed)
     co_return std::nullopt;
   partition_names found;
-  for (const auto& topic : std::get<topic_list>(listed))
+  for (const auto& topic : *listed)
     for (std::size_t i = 0; i < topic->partitions.size(); ++i)
-      if (!topic->partitions[i].leader)
+      if (!topic->partitions[i].has_leader)
         found.emplace(topic->name, static_cast<std::int32_t>(i));
   co_return found;
 }

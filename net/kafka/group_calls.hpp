@@ -1,8 +1,9 @@
 // The calls that Kafka's groups make to partitions, with a deadline. On any loop.
 #pragma once
 
-#include "actors/rules/kafka/group_state.hpp"
+#include "actors/admin/protocol_requests.hpp"
 #include "net/kafka/request.hpp"
+#include "storage/kafka/group_state.hpp"
 
 namespace waybill::kafka {
 
@@ -10,9 +11,9 @@ using offset_results = std::vector<result<offset_result>>;
 
 /// Sends all calls before it waits, in their order.
 /// @param client null: the node itself asks, and needs no grants
-[[nodiscard]] frontend::task<offset_results> ask_partitions(frontend::loop& on,
-                                                            frontend::client_context* client,
-                                                            std::vector<group_offset_call> calls);
+[[nodiscard]] frontend::task<offset_results>
+ask_partitions(frontend::loop& on, frontend::client_context* client,
+               std::vector<model::group_offset_request> calls);
 /// The node makes the request of each partition. If the topic is not found, that is the one result.
 [[nodiscard]] frontend::task<offset_results> ask_topic(frontend::loop& on, std::string topic,
                                                        offset_request request);

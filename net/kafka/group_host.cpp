@@ -12,13 +12,15 @@ constexpr std::size_t owned_bytes_max = 128u << 20;
 } // namespace
 
 group_host::group_host(frontend::loop& home, const broker_list& brokers)
-    : home_{home}, node_{*home.node().context}, brokers_{brokers}, metadata_{home},
-      groups_gauge_{
-          home.node().alarms(), "kafka.groups-max", {}, near_limit{node_.bounds.kafka.groups_max}},
+    : home_{home}, node_{home.node()}, brokers_{brokers}, metadata_{home},
+      groups_gauge_{home.node().alarms(),
+                    "kafka.groups-max",
+                    {},
+                    near_limit{node_.bounds().kafka.groups_max}},
       members_gauge_{home.node().alarms(),
                      "kafka.members-max",
                      {},
-                     near_limit{node_.bounds.kafka.members_max}},
+                     near_limit{node_.bounds().kafka.members_max}},
       too_large_{home.node().alarms(), "limit-near", "the size of Kafka's groups",
                  alarm_level::warning},
       timer_{home.start_timer(group_tick, [this] { tick(); })} {
@@ -47,7 +49,7 @@ error group_host::admit(const group_call& call, group_ptr& group) {
     return error::not_coordinator;
   // A rebalance could not be recorded, and would stop the members that still work.
   if (!node_.has_version(cluster_version_0_2) ||
-      (!node_.coordinator_up && (call.what == join || call.what == leave)))
+      (!node_.is_coordinator_up() && (call.what == join || call.what == leave)))
     return error::coordinator_not_available;
   const auto& from = call.member.from;
   const bool creates = (call.what == join && from.id.empty()) ||
@@ -57,7 +59,7 @@ error group_host::admit(const group_call& call, group_ptr& group) {
   if (!owned_.contains(key) && !coordinates(call.group))
     return error::not_coordinator;
   const auto record = known_.find(key);
-  const auto most = node_.bounds.kafka.groups_max;
+  const auto most = node_.bounds().kafka.groups_max;
   if (!owned_.contains(key) && record == known_.end()) {
     if (!creates)
       return call.what == commit ? error::illegal_generation : error::group_id_not_found;
@@ -189,7 +191,7 @@ void group_host::report_full(const owned_group& group, const group_call& call) {
   const auto& state = group.rules->state();
   const auto subject = "the Kafka group " + group_name_of(group.id);
   if (call.what == group_call::kind::join && owned_bytes_ <= owned_bytes_max &&
-      state.bytes() + node_.bounds.kafka.request_bytes_max <= group_bytes_max)
+      state.bytes() + node_.bounds().kafka.request_bytes_max <= group_bytes_max)
     return home_.node().log_refusal(call.member.joining.address,
                                     subject + " has as many members as kafka.members-max allows");
   const auto why = subject + " refuses members, because subscriptions and assignments have reached "
@@ -223,7 +225,7 @@ void group_host::tick() {
   }
   while (brokers_.is_cut_off() && !owned_.empty())
     resign(group_ptr{owned_.begin()->second}, error::not_coordinator);
-  if (!node_.coordinator_up || brokers_.is_cut_off())
+  if (!node_.is_coordinator_up() || brokers_.is_cut_off())
     return dormant_.clear(); // other nodes may see them used
   for (const auto& [key, group] : owned_) {
     if (group->fence == 0 || (!scans && group->rules->state().phase != group_phase::preparing))
@@ -237,7 +239,7 @@ void group_host::tick() {
   }
   if (!scans)
     return;
-  if (node_.bounds.kafka.group_expiry.count() > 0 && is_loaded_ && now >= next_dormant_scan_)
+  if (node_.bounds().kafka.group_expiry.count() > 0 && is_loaded_ && now >= next_dormant_scan_)
     home_.spawn(expire_dormant());
   const auto live = brokers_.live();
   for (const auto& [key, state] : known_)

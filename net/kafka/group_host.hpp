@@ -3,9 +3,9 @@
 #pragma once
 
 #include "actors/limit_gauge.hpp"
-#include "actors/rules/kafka/group_messages.hpp"
 #include "net/frontend/loop_metadata.hpp"
 #include "net/kafka/group_calls.hpp"
+#include "net/kafka/rules/group_messages.hpp"
 
 namespace waybill::kafka {
 
@@ -140,7 +140,7 @@ private:
   static constexpr milliseconds retry_interval{500}, group_record_timeout{5'000};
 
   frontend::loop& home_;
-  node_context& node_;
+  frontend::node_services& node_;
   const broker_list& brokers_;
   frontend::loop_metadata metadata_;
   mutable std::mutex guard_;                 ///< for `known_`, which only the first loop changes

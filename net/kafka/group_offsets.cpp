@@ -56,7 +56,7 @@ frontend::task<std::uint64_t> group_handler::ask_positions(requested_group& grou
                                                            offset_request::kind what,
                                                            std::uint64_t fence) {
   const auto name = group_name_of(group.id);
-  std::vector<group_offset_call> calls;
+  std::vector<model::group_offset_request> calls;
   std::vector<partition_position*> asked;
   for (auto& topic : group.topics)
     for (auto& each : topic.partitions)
@@ -91,7 +91,7 @@ frontend::task<> group_handler::commit_offsets(requested_group& group) {
     for (auto& each : topic.partitions)
       if (each.metadata.size() > commit_metadata_bytes_max)
         each.code = error::offset_metadata_too_large;
-      else if (each.offset < 0 && !client_.node().context->has_version(cluster_version_0_3))
+      else if (each.offset < 0 && !client_.node().has_version(cluster_version_0_3))
         each.code = error::offset_out_of_range; // an older leader would acknowledge everything
   co_await check_partitions(group, need::kind::consume);
   for (auto& topic : group.topics)
@@ -160,7 +160,7 @@ void group_handler::finish_fetch(requested_group& group) const {
   for (auto& topic : group.topics) {
     if (host_.may_lack_topics())
       replace_code(topic, unknown, loading);
-    else if (client_.node().context->development || !used.contains(topic.name))
+    else if (client_.node().is_development() || !used.contains(topic.name))
       replace_code(topic, unknown, error::none);
     if (group.wants_all_topics)
       std::erase_if(topic.partitions,

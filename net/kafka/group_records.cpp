@@ -1,4 +1,5 @@
 // Who coordinates a group, and its record.
+#include "actors/figures/connection_registry.hpp"
 #include "net/kafka/group_host.hpp"
 
 namespace waybill::kafka {
@@ -38,7 +39,7 @@ std::optional<broker_info> group_host::choose(const std::vector<broker_info>& li
 }
 
 bool group_host::is_here(const std::optional<broker_info>& node) const {
-  return node && node->node == node_.node;
+  return node && node->node == node_.name();
 }
 
 std::optional<broker_info> group_host::coordinator_of(const std::string& id) const {
@@ -66,18 +67,18 @@ std::vector<group_state> group_host::all_recorded() const {
 }
 
 bool group_host::may_lack_topics() const {
-  return !node_.development && (!is_confirmed_ || brokers_.awaits_adoption());
+  return !node_.is_development() && (!is_confirmed_ || brokers_.awaits_adoption());
 }
 
 void group_host::publish(const std::string& key, const group_state* state) {
-  auto& registry = *node_.figures->clients;
+  auto& registry = *node_.clients();
   const std::lock_guard lock{guard_};
   if (state) {
     known_[key] = {state->id,    state->protocol_type, state->topics,
                    state->owner, state->fence,         state->phase};
     registry.set_members(
         group_name_of(state->id),
-        members_to_show(*state, state->owner == node_.node ? listed_members_max : 0));
+        members_to_show(*state, state->owner == node_.name() ? listed_members_max : 0));
   } else if (const auto gone = known_.extract(key)) {
     registry.set_members(group_name_of(gone.mapped().id), {});
     surveys_.forget(); // only a later one has all the topics that the record had
@@ -151,7 +152,7 @@ void group_host::take_record(const group_ptr& group, versioned_record found) {
   const auto state = group->rules ? decode_group_head(found.value) : decode_group(found.value);
   const auto owner = state ? state->owner : "";
   // An owner writes back a record that ZooKeeper has lost, and yields to any other node's.
-  const bool is_taken = group->rules ? !owner.empty() && owner != node_.node
+  const bool is_taken = group->rules ? !owner.empty() && owner != node_.name()
                                      : !is_here(choose(brokers_.live(), group->key, owner));
   if (is_taken || (!state && !group->rules && !group->may_create)) {
     publish(group->key, state ? &*state : nullptr);
@@ -160,8 +161,8 @@ void group_host::take_record(const group_ptr& group, versioned_record found) {
   if (state)
     group->fence_min = std::max(group->fence_min, state->fence);
   if (!group->rules) {
-    const auto& limits = node_.bounds.kafka;
-    const auto seed = node_.node + "/" + std::to_string(node_.process.value) + "/" +
+    const auto& limits = node_.bounds().kafka;
+    const auto seed = node_.name() + "/" + std::to_string(node_.process().value) + "/" +
                       std::to_string(home_.now().count()) + group->key;
     group->rules.emplace(state.value_or(group_state{group->id}),
                          coordinator_options{limits.members_max, limits.rebalance_delay, seed},
@@ -178,7 +179,7 @@ frontend::task<> group_host::store(group_ptr group) {
     const bool reads = std::exchange(group->must_read, false);
     const auto revision = reads ? 0 : group->rules->revision();
     auto state = reads ? group_state{} : group->rules->state();
-    state.owner = node_.node;
+    state.owner = node_.name();
     // The clock only saves a refused commit after the record was lost: see `raise_fence`.
     state.fence = std::max(group->fence_min + 1,
                            static_cast<std::uint64_t>(tls::time_now().time_since_epoch().count()));

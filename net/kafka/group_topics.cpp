@@ -81,7 +81,7 @@ void group_host::tend(const group_ptr& group) {
     group->withheld.clear();
   else if ((group->must_review || !group->withheld.empty()) && !group->is_reviewing)
     home_.spawn(review(group));
-  const auto expiry = node_.bounds.kafka.group_expiry, idle = now - group->used_at;
+  const auto expiry = node_.bounds().kafka.group_expiry, idle = now - group->used_at;
   if ((expiry.count() > 0 && idle >= expiry) ||
       (state.topics.empty() && idle >= unused_record_duration)) {
     if (jobs_ < jobs_max)
@@ -161,7 +161,8 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
 
 frontend::task<error> group_host::remove(group_ptr group, topic_names topics,
                                          discard_options discard) {
-  if (node_.coordinator_up && !group->is_storing) // a session may have expired since the last scan
+  if (node_.is_coordinator_up() &&
+      !group->is_storing) // a session may have expired since the last scan
     group->rules->tick(home_.now());
   if (!group->rules->state().members.empty())
     co_return error::non_empty_group;
@@ -209,7 +210,7 @@ frontend::task<> group_host::expire(group_ptr group, topic_names topics) {
 
 // ---- Dormant groups -----------------------------------------------------------------------------
 
-bool group_host::is_crowded() const { return known_.size() > node_.bounds.kafka.groups_max / 2; }
+bool group_host::is_crowded() const { return known_.size() > node_.bounds().kafka.groups_max / 2; }
 
 /// The partitions have its positions. Only the record has its type, an id that is no valid name,
 /// and tells exactly when it expires, so such a group keeps its record while there is room.
@@ -220,7 +221,7 @@ bool group_host::may_lie_dormant(const owned_group& group) const {
       !node_.has_version(cluster_version_0_3))
     return false;
   if (!is_crowded() && (idle < unused_record_duration ||
-                        node_.bounds.kafka.group_expiry.count() > 0 || !is_valid_name(group.id) ||
+                        node_.bounds().kafka.group_expiry.count() > 0 || !is_valid_name(group.id) ||
                         (!state.protocol_type.empty() && state.protocol_type != consumer_protocol)))
     return false;
   return group.running == 0 && std::ranges::all_of(state.topics, [&](const std::string& name) {
@@ -242,7 +243,7 @@ frontend::task<> group_host::make_dormant(group_ptr group) {
 /// Any use of a group gives it a record, which takes it out of `dormant_`.
 frontend::task<> group_host::expire_dormant() {
   constexpr milliseconds interval_min{1'000}, interval_max{600'000};
-  const auto expiry = node_.bounds.kafka.group_expiry;
+  const auto expiry = node_.bounds().kafka.group_expiry;
   next_dormant_scan_ = milliseconds::max();
   auto asked = surveys_.fresh(home_);
   const auto survey = co_await asked;

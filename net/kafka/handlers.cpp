@@ -1,7 +1,7 @@
 // From an API key to its handler.
 #include "net/kafka/handlers.hpp"
 
-#include "actors/rules/kafka/apis.hpp"
+#include "net/kafka/rules/apis.hpp"
 
 namespace waybill::kafka {
 
@@ -86,9 +86,9 @@ frontend::task<> refresh_grants(frontend::client_context& client, std::vector<ne
   co_await checked;
 }
 
-void call_batch::add(admin_call call, std::function<void(client_answer&)> then) {
+void call_batch::enqueue(model::any_request call, model::answer_handler then) {
   calls_.push_back(
-      {std::move(call), std::move(then), frontend::pending<client_answer>{client_.on()}});
+      {std::move(call), std::move(then), frontend::pending<model::any_answer>{client_.on()}});
 }
 
 frontend::task<> call_batch::run() {
@@ -96,7 +96,7 @@ frontend::task<> call_batch::run() {
     for (; sent < std::min(calls_.size(), batched_calls_max); ++sent)
       client_.ask(std::move(calls_[sent].call), calls_[sent].answer.callback());
     auto answer = co_await calls_.front().answer;
-    calls_.front().then(answer);
+    calls_.front().then(std::move(answer));
   }
 }
 

@@ -67,16 +67,22 @@ frontend::task<> refresh_grants(frontend::client_context& client, std::vector<ne
 class call_batch {
 public:
   explicit call_batch(frontend::client_context& client) : client_{client} {}
-  void add(admin_call call, std::function<void(client_answer&)> then);
+  /// @param then gets the `model::response<Request>`
+  template <class Request, class Then>
+  void add(Request request, Then then) {
+    enqueue(model::erased(std::move(request)), model::expecting<Request>(std::move(then)));
+  }
   /// Makes the calls added so far, and passes on their answers in that order.
   frontend::task<> run();
 
 private:
   struct queued_call {
-    admin_call call;
-    std::function<void(client_answer&)> then;
-    frontend::pending<client_answer> answer;
+    model::any_request call;
+    model::answer_handler then;
+    frontend::pending<model::any_answer> answer;
   };
+  void enqueue(model::any_request call, model::answer_handler then);
+
   frontend::client_context& client_;
   std::deque<queued_call> calls_;
 };

@@ -1,8 +1,8 @@
 // Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords and InitProducerId.
 #include "actors/figures/kafka_metrics.hpp"
-#include "actors/rules/kafka/log_messages.hpp"
-#include "actors/rules/kafka/topic_configs.hpp"
 #include "net/kafka/handlers.hpp"
+#include "net/kafka/rules/log_messages.hpp"
+#include "net/kafka/rules/topic_configs.hpp"
 
 namespace waybill::kafka {
 
@@ -30,10 +30,10 @@ frontend::task<> name_fetched_topics(exchange& call, log_topics& topics) {
     names.try_emplace(topic_id_of(each.id));
   if (names.size() > known) {
     call_batch calls{call.client};
-    calls.add(list_leaders_call{}, [&names](client_answer& answer) {
+    calls.add(model::resolve_topics_request{}, [&names](const result<resolved_list>& answer) {
       const auto wanted = std::exchange(names, {});
-      if (const auto* const all = std::get_if<topic_list>(&answer))
-        for (const auto& each : *all)
+      if (answer)
+        for (const auto& each : *answer)
           if (wanted.contains(each->id))
             names[each->id] = each->name;
     });
@@ -47,14 +47,15 @@ frontend::task<> name_fetched_topics(exchange& call, log_topics& topics) {
   }
 }
 
-fetch_call fetch_call_of(const fetch_message& message, const request& asked) {
-  fetch_call fetch{.bytes_min = static_cast<std::uint64_t>(message.bytes_min),
-                   .bytes_max = static_cast<std::uint64_t>(message.bytes_max),
-                   .wait = message.refusal == error::none ? message.wait : milliseconds{0},
-                   .client = asked.client_id,
-                   .accepts_empty_batches = asked.format.version > 4,
-                   .accepts_zstd = asked.format.version >= 10,
-                   .accepts_control_batches = asked.format.version >= 11};
+model::fetch_records_request fetch_call_of(const fetch_message& message, const request& asked) {
+  model::fetch_records_request fetch{.bytes_min = static_cast<std::uint64_t>(message.bytes_min),
+                                     .bytes_max = static_cast<std::uint64_t>(message.bytes_max),
+                                     .wait = message.refusal == error::none ? message.wait
+                                                                            : milliseconds{0},
+                                     .client = asked.client_id,
+                                     .accepts_empty_batches = asked.format.version > 4,
+                                     .accepts_zstd = asked.format.version >= 10,
+                                     .accepts_control_batches = asked.format.version >= 11};
   for (const auto& topic : message.topics)
     for (const auto& each : topic.partitions) {
       if (each.outcome.is_ok())
@@ -81,7 +82,7 @@ void take_fetched(exchange& call, fetched_partition fetched, log_partition& into
   into.batches = std::move(fetched.batches);
   if (fetched.memory)
     call.body.memory.push_back(std::move(fetched.memory));
-  call.client.node().context->figures->kafka->fetched += fetched.records;
+  call.client.node().kafka().fetched += fetched.records;
 }
 
 offset_query offset_query_of(std::int64_t timestamp) {
@@ -97,12 +98,13 @@ offset_query offset_query_of(std::int64_t timestamp) {
   }
 }
 
-std::function<void(client_answer&)> offset_receiver(log_partition& into) {
-  return [&into](client_answer& answer) {
-    if (const auto* const why = frontend::failure_in(answer)) {
+auto offset_receiver(log_partition& into) {
+  return [&into](const result<found_offset>& answer) {
+    if (!answer) {
+      const auto code = answer.error().code;
       into.outcome.code =
-          why->code == ec::bad_argument ? error::offset_out_of_range : read_error_of(why->code);
-    } else if (const auto& found = std::get<found_offset>(answer); found.offset) {
+          code == ec::bad_argument ? error::offset_out_of_range : read_error_of(code);
+    } else if (const auto& found = *answer; found.offset) {
       into.offset = static_cast<std::int64_t>(found.offset->value);
       into.timestamp = found.timestamp;
       into.leader_epoch = found.leader_epoch;
@@ -123,8 +125,9 @@ frontend::task<> find_offsets(frontend::client_context& client, log_topics& topi
   for (auto& topic : topics)
     for (auto& each : topic.partitions)
       if (each.outcome.is_ok())
-        calls.add(find_offset_call{std::string{topic.name}, static_cast<std::uint32_t>(each.index),
-                                   query_of(each.position), each.current_epoch},
+        calls.add(model::find_offset_request{std::string{topic.name},
+                                             static_cast<std::uint32_t>(each.index),
+                                             query_of(each.position), each.current_epoch},
                   offset_receiver(each));
   co_await calls.run();
 }
@@ -133,18 +136,19 @@ frontend::task<> find_offsets(frontend::client_context& client, log_topics& topi
 frontend::task<> refuse_compacted(frontend::client_context& client, log_topics& topics) {
   call_batch lookups{client};
   for (auto& topic : topics)
-    lookups.add(find_leaders_call{std::string{topic.name}}, [&topic](client_answer& answer) {
-      const auto* const why = frontend::failure_in(answer);
-      const auto view = why ? nullptr : std::get<topic_ptr>(answer);
-      for (auto& each : topic.partitions) {
-        if (!each.outcome.is_ok())
-          continue;
-        if (why)
-          each.outcome.code = read_error_of(why->code);
-        else if (is_kept_whole(view->kafka.configs) && each.index < std::ssize(view->partitions))
-          each.outcome.code = error::policy_violation;
-      }
-    });
+    lookups.add(model::resolve_topic_request{std::string{topic.name}},
+                [&topic](const result<resolved_ptr>& answer) {
+                  const auto view = answer ? *answer : nullptr;
+                  for (auto& each : topic.partitions) {
+                    if (!each.outcome.is_ok())
+                      continue;
+                    if (!answer)
+                      each.outcome.code = read_error_of(answer.error().code);
+                    else if (is_kept_whole(view->kafka.configs) &&
+                             each.index < std::ssize(view->partitions))
+                      each.outcome.code = error::policy_violation;
+                  }
+                });
   co_await lookups.run();
 }
 
@@ -163,14 +167,12 @@ frontend::task<> handle_fetch(exchange& call) {
     co_await call.client.on().sleep(wait);
   } else {
     call_batch calls{call.client};
-    calls.add(std::move(fetch), [&call, &message](client_answer& answer) {
-      auto* const parts = std::get_if<fetch_call::answer>(&answer);
+    calls.add(std::move(fetch), [&call, &message](result<std::vector<fetched_partition>> parts) {
       for (std::size_t next = 0; auto& topic : message.topics)
         for (auto& each : topic.partitions)
           if (each.outcome.is_ok())
             take_fetched(call,
-                         parts ? std::move(parts->at(next++))
-                               : fetched_partition{std::get<failure>(answer)},
+                         parts ? std::move(parts->at(next++)) : fetched_partition{parts.error()},
                          each);
     });
     co_await calls.run();
@@ -205,7 +207,8 @@ frontend::task<> handle_delete_records(exchange& call) {
     for (auto& each : topic.partitions) {
       if (!each.outcome.is_ok())
         continue;
-      delete_records_call deletion{std::string{topic.name}, static_cast<std::uint32_t>(each.index)};
+      model::delete_records_request deletion{std::string{topic.name},
+                                             static_cast<std::uint32_t>(each.index)};
       if (each.position >= 0)
         deletion.before = message_offset{static_cast<std::uint64_t>(each.position)};
       calls.add(std::move(deletion), offset_receiver(each));

@@ -1,10 +1,11 @@
 // Callbacks and no coroutines: this runs for every batch.
 #include "net/kafka/produce_handler.hpp"
 
+#include "actors/admin/topic_requests.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/kafka_metrics.hpp"
-#include "actors/rules/kafka/batch_options.hpp"
-#include "actors/rules/kafka/topic_configs.hpp"
+#include "net/kafka/rules/topic_configs.hpp"
+#include "storage/kafka/batch_options.hpp"
 #include "storage/model/request_names.hpp"
 
 namespace waybill::kafka {
@@ -128,13 +129,13 @@ void produce_handler::send(topic_map::iterator topic, const queued_batch& batch)
 /// Without an answer, the last known ones apply.
 void produce_handler::read_settings(topic_map::iterator topic) {
   topic->second.is_opening = true;
-  client_.ask(find_leaders_call{topic->first},
-              [this, topic, alive = std::weak_ptr{is_alive_}](const client_answer& answer) {
+  client_.ask(model::resolve_topic_request{topic->first},
+              [this, topic, alive = std::weak_ptr{is_alive_}](const result<resolved_ptr>& answer) {
                 if (alive.expired())
                   return;
                 auto& to = topic->second;
-                if (const auto* const found = std::get_if<topic_ptr>(&answer)) {
-                  const auto& configs = (*found)->kafka.configs;
+                if (answer) {
+                  const auto& configs = (*answer)->kafka.configs;
                   to.has_append_time = has_append_time(configs);
                   if (options_.enforces_max_message_bytes)
                     to.batch_bytes_max = max_message_bytes_of(configs).value_or(UINT64_MAX);
@@ -154,7 +155,7 @@ void produce_handler::open(topic_map::iterator topic) {
   to.producer = client_.open_producer(
       {topic->first, std::string{kafka_producer}},
       {.timeout = {produce_timeout_max}, .has_node_name = true, .is_memory_reserved = true},
-      [this, topic](const result<frontend::producer_info>& opened) {
+      [this, topic](const result<producer_info>& opened) {
         topic->second.is_opening = false;
         if (!opened) // nothing is stored, so the client may go to another node
           for (const auto& each : std::exchange(topic->second.waiting, {}))
@@ -164,10 +165,10 @@ void produce_handler::open(topic_map::iterator topic) {
 }
 
 void produce_handler::confirm(const queued_batch& batch, const publish_outcome& outcome) {
-  auto& metrics = *client_.node().context->figures;
+  const auto& node = client_.node();
   const auto confirmed = batch.of->then ? declared_records(*batch.partition) : 0;
-  metrics.edges->count(edge_protocol::kafka, {.confirmed = confirmed, .stored = outcome.messages});
-  metrics.kafka->produced += confirmed;
+  node.edges()->count(edge_protocol::kafka, {.confirmed = confirmed, .stored = outcome.messages});
+  node.kafka().produced += confirmed;
   batch.partition->offset = static_cast<std::int64_t>(outcome.first.value);
   batch.partition->log_start = static_cast<std::int64_t>(outcome.log_start.value);
 }
@@ -218,7 +219,7 @@ void produce_handler::finish(pending_produce& produce) {
   const auto then = std::exchange(produce.then, {});
   if (!then)
     return;
-  auto& errors = client_.node().context->figures->kafka->produce_errors;
+  auto& errors = client_.node().kafka().produce_errors;
   for (const auto& topic : produce.message.topics)
     for (const auto& each : topic.partitions)
       if (!each.outcome.is_ok())

@@ -2,9 +2,9 @@
 // order of their arrival. It never repeats a batch. On the loop.
 #pragma once
 
-#include "actors/rules/kafka/log_messages.hpp"
 #include "net/frontend/client_context.hpp"
 #include "net/kafka/gateway.hpp"
+#include "net/kafka/rules/log_messages.hpp"
 
 namespace waybill::kafka {
 

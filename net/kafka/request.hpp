@@ -1,9 +1,9 @@
 // What the handlers of Kafka's APIs get: a request, and the cluster's brokers.
 #pragma once
 
-#include "actors/rules/kafka/broker_table.hpp"
-#include "actors/rules/kafka/wire.hpp"
 #include "net/frontend/client_context.hpp"
+#include "storage/kafka/broker_table.hpp"
+#include "storage/kafka/wire.hpp"
 
 namespace waybill::kafka {
 

@@ -1,7 +1,8 @@
 // DescribeLogDirs, DescribeProducers, and the requests about ACLs.
-#include "actors/rules/kafka/apis.hpp"
-#include "actors/rules/kafka/tool_messages.hpp"
 #include "net/kafka/handlers.hpp"
+#include "net/kafka/rules/apis.hpp"
+#include "net/kafka/rules/tool_messages.hpp"
+#include "storage/store.hpp"
 
 #include <filesystem>
 
@@ -13,7 +14,7 @@ namespace {
 constexpr std::size_t described_producers_max = 200'000;
 constexpr milliseconds no_delay{0};
 
-find_offset_call usage_call(const std::string& topic, std::int32_t partition) {
+model::find_offset_request usage_call(const std::string& topic, std::int32_t partition) {
   return {topic, static_cast<std::uint32_t>(partition), {offset_query::kind::usage}};
 }
 
@@ -83,7 +84,7 @@ void add_acls(const std::string& user, const grant& granted, std::set<acl>& to) 
 std::string log_directory_for(const frontend::client_context& client) {
   std::error_code why;
   return client.may(need{need::kind::oversee})
-             ? std::filesystem::absolute(client.node().context->label.data_dir, why).string()
+             ? std::filesystem::absolute(client.node().data_dir(), why).string()
              : "/";
 }
 
@@ -92,16 +93,16 @@ frontend::task<> handle_describe_log_dirs(exchange& call) {
   if (!call.in.good())
     co_return;
   const auto wanted = set_of(named.value_or(described_topics{}));
-  topic_list views;
+  resolved_list views;
   call_batch calls{call.client};
-  calls.add(list_leaders_call{}, [&call, &views](client_answer& answer) {
-    if (auto* const all = std::get_if<topic_list>(&answer))
-      views = std::move(*all);
+  calls.add(model::resolve_topics_request{}, [&call, &views](const result<resolved_list>& answer) {
+    if (answer)
+      views = *answer;
     else
-      call.unanswerable = std::get<failure>(answer).detail;
+      call.unanswerable = answer.error().detail;
   });
   co_await calls.run();
-  const auto& node = *call.client.node().context;
+  const auto& node = call.client.node();
   auto directory = directory_for(call.client);
   for (const auto& view : views) {
     described_topic topic{view->name};
@@ -109,13 +110,14 @@ frontend::task<> handle_describe_log_dirs(exchange& call) {
       const auto index = static_cast<std::int32_t>(number);
       if (named && !wanted.contains({view->name, index}))
         continue;
-      if (view->partitions[number].node == node.node) {
-        calls.add(usage_call(view->name, index), [&topic, index](client_answer& answer) {
-          if (const auto* const found = std::get_if<found_offset>(&answer))
-            topic.partitions.push_back(
-                {index, error::none, static_cast<std::int64_t>(found->bytes)});
-        });
-      } else if (const auto bytes = replica_bytes(*node.data, {view->id, number})) {
+      if (view->partitions[number].node == node.name()) {
+        calls.add(usage_call(view->name, index),
+                  [&topic, index](const result<found_offset>& found) {
+                    if (found)
+                      topic.partitions.push_back(
+                          {index, error::none, static_cast<std::int64_t>(found->bytes)});
+                  });
+      } else if (const auto bytes = replica_bytes(node.data(), {view->id, number})) {
         topic.partitions.push_back({index, error::none, *bytes});
         co_await call.client.on().sleep(no_delay); // the loop serves others between reads
       }
@@ -136,22 +138,23 @@ frontend::task<> handle_describe_producers(exchange& call) {
   std::size_t count = 0;
   for (auto& topic : topics)
     for (auto& each : topic.partitions)
-      calls.add(usage_call(topic.name, each.index), [&each, &count](client_answer& answer) {
-        if (const auto* const why = frontend::failure_in(answer)) {
-          each.code = read_error_of(why->code);
-          return;
-        }
-        const auto& found = std::get<found_offset>(answer).producers;
-        if ((count += found.size()) > described_producers_max) {
-          each.code = error::invalid_request;
-          return;
-        }
-        for (const auto& producer : found)
-          each.producers.push_back({static_cast<std::int64_t>(producer.id),
-                                    static_cast<std::int32_t>(producer.epoch.value),
-                                    static_cast<std::int32_t>(producer.last_sequence),
-                                    producer.last_used.time_since_epoch().count()});
-      });
+      calls.add(usage_call(topic.name, each.index),
+                [&each, &count](const result<found_offset>& answer) {
+                  if (!answer) {
+                    each.code = read_error_of(answer.error().code);
+                    return;
+                  }
+                  const auto& found = answer->producers;
+                  if ((count += found.size()) > described_producers_max) {
+                    each.code = error::invalid_request;
+                    return;
+                  }
+                  for (const auto& producer : found)
+                    each.producers.push_back({static_cast<std::int64_t>(producer.id),
+                                              static_cast<std::int32_t>(producer.epoch.value),
+                                              static_cast<std::int32_t>(producer.last_sequence),
+                                              producer.last_used.time_since_epoch().count()});
+                });
   co_await calls.run();
   write_producers(call.out, topics);
 }

@@ -1,4 +1,4 @@
-// Ties a request's struct to its method in net/waybill.capnp. For the sources of net/model.
+// Ties a request's struct to its method in net/waybill.capnp.
 #pragma once
 
 #include "net/model/calls.hpp"
@@ -42,3 +42,10 @@ constexpr call_info call_of(const char* method, const char* answer_path = "outco
 #define WAYBILL_CALL(Request, method, ...)                                                         \
   WAYBILL_TABLE(Request, "", "", __VA_ARGS__);                                                     \
   WAYBILL_METHOD(Request, method)
+
+/// A call that only the node's own protocols make. It has no method and no tables.
+#define WAYBILL_OWN_CALL(Request)                                                                  \
+  constinit const ::waybill::model::call_info Request::call {                                      \
+    nullptr, nullptr, nullptr, nullptr, &new_value<Request>, &new_value<Request::answer>,          \
+        [](void*, ec) {}                                                                           \
+  }

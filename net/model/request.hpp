@@ -15,7 +15,7 @@ struct type;
 struct none {};
 
 struct call_info {
-  const char* method;      ///< of `Session` in net/waybill.capnp
+  const char* method;      ///< of `Session` in net/waybill.capnp; null: for the node's own use
   const char* answer_path; ///< in the method's results, as for `field::wire`
   const type* request;
   const type* answer;
@@ -54,6 +54,31 @@ std::shared_ptr<void> erased_answer(typename Request::answer answer) {
 /// Points to a value of the request's answer type.
 using any_answer = result<std::shared_ptr<void>>;
 using answer_handler = std::function<void(any_answer)>;
+
+template <class Request>
+concept request_struct = requires {
+  typename Request::answer;
+};
+
+/// The answer to a request, or its failure.
+template <class Request>
+using response = result<typename Request::answer>;
+
+/// Moves the value out of `answer`.
+template <class Answer>
+result<Answer> typed(const any_answer& answer) {
+  if (!answer)
+    return answer.error();
+  return std::move(*static_cast<Answer*>(answer->get()));
+}
+
+/// A handler that passes the `response<Request>` to `then`.
+template <class Request, class Then>
+answer_handler expecting(Then then) {
+  return [then = std::move(then)](const any_answer& answer) {
+    then(typed<typename Request::answer>(answer));
+  };
+}
 
 struct call_outcome {
   any_answer answer;

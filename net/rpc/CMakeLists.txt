@@ -4,5 +4,5 @@ add_library(waybill_rpc STATIC budgeted_input.cpp convert.cpp heedful_stream.cpp
 target_link_libraries(waybill_rpc PUBLIC waybill_wire waybill_frontend)
 # g++ 12 loses track of which kind an answer's variant holds.
 target_compile_options(waybill_rpc PRIVATE -Wno-maybe-uninitialized)
-waybill_units(waybill_rpc PRECOMPILED caf
+waybill_units(waybill_rpc
   HOT connection "^(budgeted_input|convert|heedful_stream|opened_services|served_client)[.]")

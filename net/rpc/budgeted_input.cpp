@@ -1,6 +1,8 @@
 // Cap'n Proto reads a message's body with one call, into memory that it has not touched yet.
 #include "net/rpc/budgeted_input.hpp"
 
+#include "storage/model/backoff.hpp"
+
 #include <kj/debug.h>
 
 namespace waybill::rpc {
@@ -9,7 +11,7 @@ namespace {
 
 /// Smaller calls are read at once, and larger ones in pieces of at least this size.
 constexpr std::size_t input_piece_bytes = 64u << 10;
-constexpr auto input_retry_first = 2 * kj::MILLISECONDS, input_retry_max = 128 * kj::MILLISECONDS;
+constexpr backoff input_retries{std::chrono::milliseconds{2}, std::chrono::milliseconds{128}};
 constexpr auto input_stall_timeout = 5 * kj::SECONDS;
 
 class reserving_stream final : public kj::AsyncInputStream {
@@ -20,15 +22,16 @@ public:
   kj::Promise<std::size_t> tryRead(void* buffer, std::size_t least, std::size_t most) override {
     if (least <= input_piece_bytes)
       return socket_.tryRead(buffer, least, most);
-    return reserve_and_read({static_cast<kj::byte*>(buffer), least}, input_retry_first);
+    return reserve_and_read({static_cast<kj::byte*>(buffer), least}, input_retries.first);
   }
 
 private:
-  kj::Promise<std::size_t> reserve_and_read(kj::ArrayPtr<kj::byte> into, kj::Duration retry) {
+  kj::Promise<std::size_t> reserve_and_read(kj::ArrayPtr<kj::byte> into,
+                                            std::chrono::milliseconds retry) {
     memory_reservation memory{account_};
     if (!memory.try_resize(into.size()))
-      return timer_.afterDelay(retry).then([this, into, retry] {
-        return reserve_and_read(into, kj::min(retry * 2, input_retry_max));
+      return timer_.afterDelay(retry.count() * kj::MILLISECONDS).then([this, into, retry] {
+        return reserve_and_read(into, input_retries.after(retry));
       });
     return read_rest(into, 0).exclusiveJoin(fail_if_stalled()).attach(kj::mv(memory));
   }

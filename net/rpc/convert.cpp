@@ -17,53 +17,39 @@ void put(wire::Position::Builder to, const log_position& from) {
   to.setHashLow(from.hash.low);
 }
 
-/// The answer that a call expects, or null after its error was written.
-template <class Expected, class Builder>
-const Expected* expect(Builder& to, const client_answer& from) {
-  if (const auto* found = std::get_if<Expected>(&from))
-    return found;
-  const auto* why = std::get_if<failure>(&from);
-  write(to.initError(),
-        why ? *why : failure{ec::internal, "the node's response does not match the request"});
-  return nullptr;
-}
-
 } // namespace
 
-void write(wire::PublishOutcome::Builder to, const client_answer& from) {
-  const auto* found = expect<publish_outcome>(to, from);
-  if (!found)
-    return;
-  if (found->why.code != ec::none)
-    return write(to.initError(), found->why);
+void write(wire::PublishOutcome::Builder to, const result<publish_outcome>& from) {
+  if (!from)
+    return write(to.initError(), from.error());
+  if (from->why.code != ec::none)
+    return write(to.initError(), from->why);
   auto ok = to.initOk();
-  ok.setFirstOffset(found->first.value);
-  put(ok.initEntry(), found->entry);
-  ok.setRepeated(found->repeated);
-  ok.setElsewhere(found->elsewhere);
+  ok.setFirstOffset(from->first.value);
+  put(ok.initEntry(), from->entry);
+  ok.setRepeated(from->repeated);
+  ok.setElsewhere(from->elsewhere);
 }
 
-void write(wire::SettleOutcome::Builder to, const client_answer& from) {
-  const auto* found = expect<settle_outcome>(to, from);
-  if (!found)
-    return;
-  if (found->why.code != ec::none)
-    return write(to.initError(), found->why);
-  auto lost = to.initOk().initLost(static_cast<kj::uint>(found->lost.size()));
+void write(wire::SettleOutcome::Builder to, const result<settle_outcome>& from) {
+  if (!from)
+    return write(to.initError(), from.error());
+  if (from->why.code != ec::none)
+    return write(to.initError(), from->why);
+  auto lost = to.initOk().initLost(static_cast<kj::uint>(from->lost.size()));
   for (kj::uint i = 0; i < lost.size(); ++i)
-    put(lost[i], found->lost[i]);
+    put(lost[i], from->lost[i]);
 }
 
-void write(wire::TakeOutcome::Builder to, const client_answer& from) {
-  const auto* found = expect<taken_message>(to, from);
-  if (!found)
-    return;
-  if (!found->offset)
+void write(wire::TakeOutcome::Builder to, const result<taken_message>& from) {
+  if (!from)
+    return write(to.initError(), from.error());
+  if (!from->offset)
     return to.setNone();
   auto ok = to.initOk();
-  ok.setPartition(found->partition);
-  ok.setOffset(found->offset->value);
-  ok.setReady(found->ready);
+  ok.setPartition(from->partition);
+  ok.setOffset(from->offset->value);
+  ok.setReady(from->ready);
 }
 
 void write(capnp::List<wire::Chunk>::Builder to, const chunk* first) {

@@ -2,15 +2,15 @@
 // their tables instead (net/wire_codec.hpp).
 #pragma once
 
-#include "net/frontend/session.hpp"
+#include "actors/rules/serving/requests.hpp"
 #include "net/wire_codec.hpp"
 
 namespace waybill::rpc {
 
 inline void write(wire::Error::Builder to, const failure& from) { wire::write_error(to, from); }
-void write(wire::PublishOutcome::Builder to, const client_answer& from);
-void write(wire::SettleOutcome::Builder to, const client_answer& from);
-void write(wire::TakeOutcome::Builder to, const client_answer& from);
+void write(wire::PublishOutcome::Builder to, const result<publish_outcome>& from);
+void write(wire::SettleOutcome::Builder to, const result<settle_outcome>& from);
+void write(wire::TakeOutcome::Builder to, const result<taken_message>& from);
 /// Fills the list with one delivery's chunks, from `first` on.
 void write(capnp::List<wire::Chunk>::Builder to, const chunk* first);
 [[nodiscard]] std::vector<offset_range> read(capnp::List<wire::Range>::Reader from);

@@ -20,16 +20,11 @@ constexpr std::uint64_t lease_ms_beyond_any = 1ull << 40;
 using call_kind = wire::StreamFrame::Which;
 using responder_ptr = std::shared_ptr<call_stream::responder>;
 
-template <class Answer>
-client_answer as_answer(result<Answer>&& outcome) {
-  return outcome ? client_answer{*std::move(outcome)} : client_answer{outcome.error()};
-}
-
 // ---- Producers ----------------------------------------------------------------------------------
 
 /// The state of each partition when a producer is opened.
 void write_places(wire::OpenProducerOutcome::Ok::Builder to,
-                  const std::vector<opened_producer::place>& places) {
+                  const std::vector<producer_info::partition>& places) {
   const auto count = static_cast<kj::uint>(places.size());
   auto last = to.initLast(count);
   auto messages = to.initLastMessages(count);
@@ -69,7 +64,7 @@ public:
     pending_reply reply;
     producer_ = client.open_producer(
         std::move(request), {},
-        reply.with([this, outcome = std::move(outcome)](result<frontend::producer_info>&& opened) {
+        reply.with([this, outcome = std::move(outcome)](result<producer_info>&& opened) {
           if (!opened)
             return write(outcome().initError(), opened.error());
           auto ok = outcome().initOk();
@@ -90,7 +85,7 @@ public:
     pending_reply reply;
     pass_on(context.getParams(),
             std::is_same_v<Context, PrepareContext> ? call_kind::PREPARE : call_kind::PUBLISH,
-            reply.with([context](const client_answer& answer) mutable {
+            reply.with([context](const result<publish_outcome>& answer) mutable {
               write(context.getResults(capnp::MessageSize{24, 0}).initOutcome(), answer);
             }));
     context.releaseParams();
@@ -107,7 +102,7 @@ private:
   void take_frame(wire::StreamFrame::Reader frame, responder_ptr to) {
     KJ_REQUIRE(frame.isPublish() || frame.isPrepare(), "a producer does not take this StreamFrame");
     pass_on(frame.isPublish() ? frame.getPublish() : frame.getPrepare(), frame.which(),
-            [to = std::move(to)](const client_answer& answer) {
+            [to = std::move(to)](const result<publish_outcome>& answer) {
               to->answer(
                   [&](wire::StreamFrame::Builder made) { write(made.initConfirm(), answer); });
             });
@@ -125,7 +120,7 @@ private:
     producer_->publish(std::move(batch), [this, sent, then = std::move(then)](
                                              result<publish_outcome>&& outcome) mutable {
       count_confirm(edges_, sent, outcome);
-      then(as_answer(std::move(outcome)));
+      then(outcome);
     });
   }
 
@@ -147,21 +142,20 @@ public:
   kj::Promise<void> open(frontend::client_context& client, subscribe_call request,
                          std::function<wire::SubscribeOutcome::Builder()> outcome) {
     pending_reply reply;
-    source_ =
-        client.subscribe(std::move(request), {.memory = memory_, .yields_memory = true}, *this,
-                         reply.with([this, outcome = std::move(outcome)](
-                                        result<frontend::subscription_info>&& opened) {
-                           if (!opened)
-                             return write(outcome().initError(), opened.error());
-                           auto ok = outcome().initOk();
-                           ok.setSubscription(thisCap());
-                           ok.setStreamTarget(target_.id());
-                           ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
-                           ok.setPartitions(opened->partitions);
-                           ok.setTopicId(opened->topic.value);
-                           ok.setCreated(kj::arrayPtr(std::as_const(opened->created).data(),
-                                                      opened->created.size()));
-                         }));
+    source_ = client.subscribe(
+        std::move(request), {.memory = memory_, .yields_memory = true}, *this,
+        reply.with([this, outcome = std::move(outcome)](result<subscription_info>&& opened) {
+          if (!opened)
+            return write(outcome().initError(), opened.error());
+          auto ok = outcome().initOk();
+          ok.setSubscription(thisCap());
+          ok.setStreamTarget(target_.id());
+          ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
+          ok.setPartitions(opened->partitions);
+          ok.setTopicId(opened->topic.value);
+          ok.setCreated(
+              kj::arrayPtr(std::as_const(opened->created).data(), opened->created.size()));
+        }));
     return reply.promise();
   }
 
@@ -208,7 +202,7 @@ public:
   kj::Promise<void> take(TakeContext context) override {
     pending_reply reply;
     source_->take(reply.with([context](result<taken_message>&& outcome) mutable {
-      write(context.getResults().initOutcome(), as_answer(std::move(outcome)));
+      write(context.getResults().initOutcome(), outcome);
     }));
     return reply.promise();
   }
@@ -224,19 +218,18 @@ private:
 
   void take_frame(wire::StreamFrame::Reader frame, responder_ptr to) {
     KJ_REQUIRE(frame.isAck(), "a subscription does not take this StreamFrame");
-    settle_ranges(frame.getAck(), {0, {}, settle_kind::ack, {}},
-                  [to = std::move(to)](result<settle_outcome>&& outcome) {
-                    to->answer([&](wire::StreamFrame::Builder made) {
-                      write(made.initSettled(), as_answer(std::move(outcome)));
-                    });
-                  });
+    settle_ranges(
+        frame.getAck(), {0, {}, settle_kind::ack, {}},
+        [to = std::move(to)](result<settle_outcome>&& outcome) {
+          to->answer([&](wire::StreamFrame::Builder made) { write(made.initSettled(), outcome); });
+        });
   }
 
   template <class Params>
   void settle_ranges(Params params, settle_request request, settle_callback then) {
     const auto ranges = params.getRanges();
     if (ranges.size() > frontend::settled_ranges_max) // before they are copied
-      return then(frontend::too_many("ranges", frontend::settled_ranges_max));
+      return then(too_many("ranges", frontend::settled_ranges_max));
     request.ranges = read(ranges);
     source_->settle(params.getPartition(), std::move(request), std::move(then));
   }
@@ -251,7 +244,7 @@ private:
   template <class Context>
   static settle_callback answering(Context& context, const pending_reply& reply) {
     return reply.with([context](result<settle_outcome>&& outcome) mutable {
-      write(context.getResults().initOutcome(), as_answer(std::move(outcome)));
+      write(context.getResults().initOutcome(), outcome);
     });
   }
 
@@ -348,8 +341,7 @@ private:
 kj::Promise<void> serve_producer(frontend::client_context& client, open_producer_call request,
                                  std::shared_ptr<call_stream> calls,
                                  std::function<wire::OpenProducerOutcome::Builder()> outcome) {
-  auto service =
-      kj::heap<producer_service>(*client.node().context->figures->edges, std::move(calls));
+  auto service = kj::heap<producer_service>(*client.node().edges(), std::move(calls));
   auto opening = service->open(client, std::move(request), std::move(outcome));
   return opening.attach(wire::Producer::Client{kj::mv(service)});
 }

@@ -1,7 +1,6 @@
 // The capabilities `Depot` and `Session`: login, opening, and the administrative calls.
 #include "net/rpc/services.hpp"
 
-#include "net/frontend/admin_requests.hpp"
 #include "net/rpc/convert.hpp"
 #include "net/rpc/opened_services.hpp"
 #include "net/rpc/pending_reply.hpp"
@@ -13,12 +12,12 @@ namespace waybill::rpc {
 namespace {
 
 /// Null: `Session` has no such administrative call.
-const model::call_info* call_numbered(std::uint16_t method) {
-  // Never destroyed: a loop may still run while the program exits.
-  static const auto* const by_number = [] {
+const model::call_info* call_numbered(const frontend::loop& on, std::uint16_t method) {
+  // All loops serve the same calls. Never destroyed: a loop may still run while the program exits.
+  static const auto* const by_number = [&on] {
     const auto session = capnp::Schema::from<wire::Session>();
     auto* const all = new std::vector<const model::call_info*>(session.getMethods().size());
-    for (const auto* const each : frontend::served_calls())
+    for (const auto* const each : on.public_calls())
       all->at(session.getMethodByName(each->method).getOrdinal()) = each;
     return all;
   }();
@@ -85,8 +84,9 @@ public:
   /// All other methods are answered by their tables.
   DispatchCallResult dispatchCall(std::uint64_t interface, std::uint16_t method,
                                   any_context context) override {
-    const auto* const call =
-        interface == capnp::typeId<wire::Session>() ? call_numbered(method) : nullptr;
+    const auto* const call = interface == capnp::typeId<wire::Session>()
+                                 ? call_numbered(client_->on(), method)
+                                 : nullptr;
     if (!call)
       return wire::Session::Server::dispatchCall(interface, method, context);
     return {ask(*call, context), false};
@@ -101,7 +101,7 @@ private:
         });
     if (const auto request =
             wire::read_request(call, context.getParams().getAs<capnp::AnyStruct>()))
-      frontend::ask(*client_, *request, then);
+      client_->ask(*request, then);
     else
       then(request.error());
     return reply.promise();
@@ -149,19 +149,19 @@ public:
 private:
   void write_login(wire::LoginOutcome::Ok::Builder to,
                    const frontend::client_context::pointer& client) const {
-    const auto& node = *client->node().context;
-    const auto& bounds = node.bounds.net;
+    const auto& node = client->node();
+    const auto& bounds = node.bounds().net;
     to.setSession(kj::heap<session_service>(client, calls_));
-    to.setNode(node.node.c_str());
+    to.setNode(node.name().c_str());
     to.setUser(client->who().user);
-    to.setDevelopment(node.development);
+    to.setDevelopment(node.is_development());
     auto limits = to.initLimits();
     limits.setMessageBytesMax(static_cast<std::uint32_t>(bounds.message_bytes_max));
     limits.setBatchBytesMax(static_cast<std::uint32_t>(bounds.batch_bytes_max));
     limits.setBatchMessagesMax(static_cast<std::uint32_t>(bounds.batch_messages_max));
     limits.setInFlightMax(static_cast<std::uint32_t>(bounds.in_flight_max));
     limits.setRememberedBatches(
-        static_cast<std::uint32_t>(node.bounds.producers.remembered_batches));
+        static_cast<std::uint32_t>(node.bounds().producers.remembered_batches));
     limits.setConnectionBytesMax(bounds.connection_bytes_max);
   }
 

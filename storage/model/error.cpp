@@ -1,4 +1,4 @@
-// The codes' names, and the codes for which a retry can help.
+// The names of codes, effects and remedies.
 #include "storage/model/error.hpp"
 
 #include <array>
@@ -51,51 +51,35 @@ std::string_view to_string(ec code) noexcept {
 
 std::ostream& operator<<(std::ostream& to, ec code) { return to << to_string(code); }
 
+std::string_view to_string(request_effect effect) noexcept {
+  return effect == request_effect::not_applied ? "not_applied" : "unknown";
+}
+
+std::string_view to_string(failure_remedy remedy) noexcept {
+  static constexpr auto names = std::to_array<std::string_view>(
+      {"give_up", "retry", "wait", "find_leader", "reconnect", "reopen", "split"});
+  static_assert(names.size() == static_cast<std::size_t>(failure_remedy::split) + 1);
+  return names[static_cast<std::size_t>(remedy)];
+}
+
 bool retry_can_help(ec code) noexcept {
-  switch (code) {
-  case ec::not_leader:
-  case ec::overloaded:
-  case ec::storage_failed: // the node lets go, and starts again on what is really on the disk
-  case ec::stopping:
-  case ec::timed_out:
-  case ec::disk_full:
-  case ec::partition_offline:
-  case ec::unreachable:
-  case ec::extension_failed:
-  case ec::queue_full:
-    return true;
-  // Waiting does not cure these two codes. After `out_of_order` the producer first sends the
-  // missing batch; after `unknown_producer` it opens itself again. A blind repeat would fail again,
-  // so the client library handles each code by name.
-  case ec::out_of_order:
-  case ec::unknown_producer:
-  default:
-    return false;
-  }
+  using enum failure_remedy;
+  const auto remedy = defaults_of(code).remedy;
+  return remedy != give_up && remedy != reopen && remedy != split;
 }
 
 bool is_surely_not_taken(ec code) noexcept {
-  switch (code) {
-  case ec::overloaded:
-  case ec::disk_full:
-  case ec::partition_offline:
-  case ec::unknown_topic:
-  case ec::unknown_partition:
-  case ec::bad_argument:
-  case ec::message_too_large:
-  case ec::batch_too_large:
-  case ec::malformed_batch:
-  case ec::fenced:
-  case ec::number_reused: // the number holds other bytes
-  case ec::out_of_order:
-  case ec::unknown_producer:
-  case ec::rejected:
-  case ec::extension_failed:
-  case ec::queue_full:
-    return true;
-  default:
-    return false;
-  }
+  return defaults_of(code).effect == request_effect::not_applied;
+}
+
+failure not_applied(failure why) {
+  why.effect = request_effect::not_applied;
+  return why;
+}
+
+failure perhaps_applied(failure why) {
+  why.effect = request_effect::unknown;
+  return why;
 }
 
 } // namespace waybill

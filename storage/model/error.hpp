@@ -57,17 +57,112 @@ enum class ec : std::uint8_t {
 /// `not_leader`, `disk_full`, …: as in the schema and in `--json`.
 [[nodiscard]] std::string_view to_string(ec code) noexcept;
 std::ostream& operator<<(std::ostream& to, ec code); ///< likewise
+
+/// What a failed request has done. An earlier attempt at the same request may have done more.
+enum class request_effect : std::uint8_t {
+  unknown,    ///< it may have taken effect, in whole or in part, or may still do so
+  not_applied ///< it has changed nothing, and never will
+};
+
+/// What the sender of a failed request should do next.
+enum class failure_remedy : std::uint8_t {
+  give_up,     ///< the same request would fail again
+  retry,       ///< after a pause, a limited number of times
+  wait,        ///< others have to make room: retry for as long as the request is of use
+  find_leader, ///< look the partition's leader up, and retry there
+  reconnect,   ///< retry at another node
+  reopen,      ///< open the producer again, and continue after the last batch that it reports
+  split        ///< send fewer messages at a time
+};
+
+/// `not_applied`, `find_leader`, …: as in JSON.
+[[nodiscard]] std::string_view to_string(request_effect effect) noexcept;
+[[nodiscard]] std::string_view to_string(failure_remedy remedy) noexcept;
+
+struct failure_defaults {
+  request_effect effect;
+  failure_remedy remedy;
+};
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic error "-Wswitch"
+/// What a failure says unless its origin knows better. A code without a row does not compile.
+[[nodiscard]] constexpr failure_defaults defaults_of(ec code) noexcept {
+  using enum request_effect;
+  using enum failure_remedy;
+  // clang-format off
+  switch (code) {
+  case ec::not_leader:
+  case ec::stopping:            return {unknown, find_leader};
+  case ec::partition_offline:   return {not_applied, find_leader};
+  case ec::unreachable:         return {unknown, reconnect};
+  case ec::storage_failed:
+  case ec::timed_out:           return {unknown, retry};
+  case ec::overloaded:
+  case ec::disk_full:
+  case ec::extension_failed:    return {not_applied, retry};
+  case ec::queue_full:          return {not_applied, wait};
+  case ec::out_of_order:
+  case ec::unknown_producer:    return {not_applied, reopen};
+  case ec::batch_too_large:     return {not_applied, split};
+  case ec::unknown_topic:
+  case ec::unknown_partition:
+  case ec::bad_argument:
+  case ec::message_too_large:
+  case ec::malformed_batch:
+  case ec::fenced:
+  case ec::number_reused:
+  case ec::rejected:            return {not_applied, give_up};
+  case ec::none:
+  case ec::topic_exists:
+  case ec::unknown_group:
+  case ec::bad_name:
+  case ec::limit_reached:
+  case ec::too_old_to_know:
+  case ec::lease_lost:
+  case ec::not_allowed:
+  case ec::damaged:
+  case ec::directory_held:
+  case ec::not_found:
+  case ec::version_unsupported:
+  case ec::internal:
+  case ec::under_way:
+  case ec::in_doubt:
+  case ec::already_decided:     break;
+  }
+  // clang-format on
+  return {unknown, give_up}; // also for the code of a newer peer
+}
+#pragma GCC diagnostic pop
+
 /// Whether the same request, sent again later, may succeed.
 [[nodiscard]] bool retry_can_help(ec code) noexcept;
-/// Whether this answer to one send of a batch says that this send has put nothing into the log. An
-/// earlier send of the same batch may have.
+/// Whether the code's default is `not_applied`. Prefer `failure::effect`, which can be more exact.
 [[nodiscard]] bool is_surely_not_taken(ec code) noexcept;
 
-/// Programs read `code`; people read `detail`: one sentence of what is wrong, where, what to do.
+/// Programs read `code`, `effect` and `remedy`. People read `detail`: one sentence of what is
+/// wrong, where, what to do.
 struct failure { // NOLINT(clang-analyzer-core.uninitialized.Assign): it misreads a union
   ec code = ec::internal;
   std::string detail;
+  request_effect effect = defaults_of(code).effect;
+  failure_remedy remedy = defaults_of(code).remedy;
 };
+
+/// `auto [code, detail] = why` has these two parts, however many members a failure gets.
+template <std::size_t Index, class Failure>
+requires std::is_same_v<std::remove_cvref_t<Failure>, failure>
+constexpr auto&& get(Failure&& why) noexcept {
+  if constexpr (Index == 0)
+    return std::forward<Failure>(why).code;
+  else
+    return std::forward<Failure>(why).detail;
+}
+
+/// For a caller that knows that nothing was done.
+[[nodiscard]] failure not_applied(failure why);
+/// For a caller that has done a part of the request, or has tried it before.
+[[nodiscard]] failure perhaps_applied(failure why);
 
 /// For `result`. Not inlined, so that each access stays small.
 [[noreturn, gnu::noinline]] inline void throw_absent_part() { throw std::bad_variant_access{}; }
@@ -176,3 +271,9 @@ private:
 };
 
 } // namespace waybill
+
+template <>
+struct std::tuple_size<waybill::failure> : std::integral_constant<std::size_t, 2> {};
+template <std::size_t Index>
+struct std::tuple_element<Index, waybill::failure>
+    : std::conditional<Index == 0, waybill::ec, std::string> {};

@@ -486,4 +486,11 @@ struct partition_snapshot {
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 
+/// A record of the cluster's facts. Version 0: there is none.
+struct versioned_record {
+  std::uint64_t version = 0;
+  std::string value;
+};
+using versioned_list = std::vector<std::pair<std::string, versioned_record>>;
+
 } // namespace waybill

@@ -4,7 +4,9 @@
 
 #include "storage/model/types.hpp"
 
+#include <atomic>
 #include <cstdint>
+#include <utility>
 
 namespace waybill {
 
@@ -61,5 +63,23 @@ namespace detail {
           detail::mixed(messages.end.value) - detail::mixed(messages.first.value)};
 }
 [[nodiscard]] constexpr tally tally_of(message_offset one) { return tally_of(just(one)); }
+
+/// Adds one to a counter for as long as this object lives.
+class counted_one {
+public:
+  explicit counted_one(std::atomic<std::uint64_t>& among) noexcept : among_{&among} { ++among; }
+  counted_one(counted_one&& other) noexcept : among_{std::exchange(other.among_, nullptr)} {}
+  counted_one& operator=(counted_one&& other) noexcept {
+    std::swap(among_, other.among_);
+    return *this;
+  }
+  ~counted_one() {
+    if (among_)
+      --*among_;
+  }
+
+private:
+  std::atomic<std::uint64_t>* among_;
+};
 
 } // namespace waybill

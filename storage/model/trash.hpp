@@ -115,4 +115,17 @@ struct trash_usage {
 /// Of a whole node, deleted topics included.
 enum class trash_state : std::uint8_t { empty, in_use };
 
+/// Why a topic is in the trash, and what it held then.
+struct topic_deletion {
+  std::string cause{"topic-deleted"};
+  std::string by{};             ///< the user; empty: the node, or a client without a login
+  std::string queue{}, vhost{}; ///< for people; empty: it was no AMQP queue
+  std::string definitions{};    ///< the records of that queue and of its bindings, a line each
+  // The partition supervisor fills in the rest.
+  std::string name{}; ///< that the topic had
+  wall_time at{};
+  std::uint64_t messages = 0, dead_letters = 0;
+  std::uint64_t bytes = 0; ///< of one replica of each partition; an estimate
+};
+
 } // namespace waybill

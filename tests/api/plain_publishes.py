@@ -16,6 +16,7 @@ class PlainPublishes:
         self.topic = topic
         self.numbers = itertools.count()
         self.outcomes: dict[str, str] = {}  # by body
+        self.not_applied: list[str] = []
 
     def send(self, api: Api) -> str:
         """Sends a new message once. Any thread."""
@@ -23,6 +24,8 @@ class PlainPublishes:
         try:
             answer = api.unchecked("POST", f"/v1/topics/{self.topic}/messages", body)
             outcome = "confirmed" if answer.status == 200 else str(answer.json().get("outcome", "not-taken"))
+            if answer.status != 200 and answer.json().get("effect") == "not_applied":
+                self.not_applied.append(body)
         except (OSError, http.client.HTTPException):
             outcome = NO_RESPONSE
         self.outcomes[body] = outcome
@@ -34,3 +37,4 @@ class PlainPublishes:
                  if stored[body] not in TIMES_STORED[outcome]]
         must("some messages are confirmed", "confirmed" in self.outcomes.values(), set(self.outcomes.values()))
         must("each message is stored as often as its outcome says", not wrong, wrong)
+        must("no message is stored whose request was not applied", not stored.keys() & self.not_applied, self.not_applied)

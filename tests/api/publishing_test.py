@@ -81,6 +81,8 @@ def bad_requests_take_nothing(served: Served) -> None:
     for status, code, query, body, words in cases:
         told = served.api.refused(status, code, "POST", link("bad"), query, body)
         must(f"the refusal of {str(query)[:80]} says why", words in told["detail"] and told["outcome"] == "not-taken", told)
+        must("it says that nothing was done, and what to do next",
+             (told["effect"], told["remedy"]) == ("not_applied", "split" if code == "batch_too_large" else "give_up"), told)
     for key in ('""', "k" * 256):
         served.api.refused(400, "bad_argument", "POST", link("bad"), None, "x", {"Idempotency-Key": key})
     served.api.refused(404, "unknown_topic", "POST", link("nowhere"), None, "x")
@@ -154,6 +156,7 @@ def a_refusing_partition_is_told(served: Served) -> None:
                               [{"key": keys[partition], "body": "x"} for partition in "01"])
     must("what was confirmed has its receipt",
          told["receipts"][0].startswith("half/0/1@") and (told["receipts"][1], told["outcome"]) == (None, "not-taken"), told)
+    must("the request has taken effect in part", (told["effect"], told["remedy"]) == ("unknown", "split"), told)
 
 
 def a_replaced_topic_gets_the_next_message(served: Served) -> None:

@@ -28,6 +28,12 @@ TLS = {f"tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socke
 # What every room of actors/rules may include.
 RULES = STORE | {"config/ip_network.hpp", "config/limits.hpp", "config/placement.hpp",
                  "actors/rules/books_marks.hpp", "actors/rules/cluster_version.hpp"}
+# What a protocol stores in the log or in the metadata. Backups, filters and limits read it without the protocol.
+AMQP_RECORDS = {"storage/amqp/"}
+KAFKA_RECORDS = {"storage/kafka/"}
+# What AMQP and Kafka reach the node through: the frontend, and requests that are plain structs.
+PROTOCOL = STORE | MODEL | {"net/frontend/", "tls/", "actors/admin/protocol_requests.hpp", "actors/admin/topic_requests.hpp",
+                            "actors/figures/edge_counters.hpp", "actors/limit_gauge.hpp"}
 
 
 def rooms(*names):
@@ -40,41 +46,42 @@ def rooms(*names):
 PARTS = {
     "apps/": None,
     # A room of the rules includes only rooms below it.
-    "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "amqp/", "filter/", "kafka/"),
+    "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "filter/") | AMQP_RECORDS | KAFKA_RECORDS,
     "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/", "filter/"),
     "actors/rules/replication/": rooms("delivery/", "books/", "alarms/"),
     "actors/rules/access/": rooms("delivery/"),
-    "actors/rules/amqp/": RULES,
-    "actors/rules/kafka/": rooms("amqp/names.hpp"),
-    "actors/rules/filter/": rooms("amqp/"),
+    "actors/rules/filter/": RULES | AMQP_RECORDS,
     "actors/rules/books/": rooms("alarms/", "delivery/", "filter/"),
     "actors/rules/alarms/": rooms("delivery/"),
     "actors/rules/delivery/": RULES,
     "actors/rules/links/": RULES,
     "actors/rules/metadata/": RULES,
     "actors/rules/": RULES,
-    "actors/access/": JOBS | STORE | TLS | {"actors/", "config/limits.hpp", "tls/sha256.hpp"},
+    "actors/access/": JOBS | STORE | TLS | AMQP_RECORDS | {"actors/", "config/limits.hpp", "tls/sha256.hpp"},
+    "actors/admin/": RULES | MODEL | KAFKA_RECORDS | {"actors/", "config/lent_thread.hpp"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
-    "actors/": RULES | {"actors/", "storage/kafka/record_batch.hpp", "config/link_limits.hpp", "config/lent_thread.hpp"},
+    "actors/": RULES | AMQP_RECORDS | KAFKA_RECORDS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "config/": NOUNS,
     "examples/": NOUNS | {"apps/node/node.hpp", "net/client/client.hpp", "net/ends/", "net/frontend/protocol.hpp"},
     "net/admin/": MODEL | {"net/client/administration.hpp", "net/client/ask.hpp", "net/client/client.hpp",
-                           "net/client/own_books.hpp", "actors/rules/", "config/"},
+                           "net/client/own_books.hpp", "actors/rules/", "config/", "net/amqp/rules/topology.hpp", "storage/amqp/"},
     "net/api/": JOBS | STORE | TLS | {"net/admin/", "net/client/client.hpp", "net/frontend/", "net/http/exchange.hpp",
-                                      "actors/", "config/"},
+                                      "actors/", "config/", "storage/amqp/"},
     "net/frontend/protocol.hpp": MODEL,
     "net/frontend/": MODEL | {"net/client/administration.hpp", "net/listening.hpp", "net/wake_signal.hpp",
                               "net/watch_for_silence.hpp", "storage/kafka/record_batch.hpp", "tls/", "actors/", "config/"},
-    "net/kafka/": STORE | {"net/frontend/", "tls/", "actors/limit_gauge.hpp", "actors/rules/kafka/", "actors/rules/amqp/names.hpp",
-                           "actors/figures/connection_registry.hpp",
-                           "actors/figures/edge_counters.hpp", "actors/figures/kafka_metrics.hpp"},
-    "net/amqp/": STORE | {"net/frontend/", "tls/", "actors/limit_gauge.hpp", "actors/coordination/cluster_records.hpp",
-                          "actors/coordination/known_topics.hpp", "actors/figures/edge_counters.hpp",
-                          "actors/figures/amqp_metrics.hpp", "actors/peer_board.hpp", "actors/rules/"},
-    "net/client/": MODEL | SCHEMA | BOTH_ENDS | {"net/wire_codec.hpp", "tls/"},
+    "net/kafka/rules/": RULES | KAFKA_RECORDS | {"storage/amqp/names.hpp"},
+    "net/amqp/rules/": RULES | AMQP_RECORDS,
+    "net/kafka/": PROTOCOL | KAFKA_RECORDS | {"storage/amqp/names.hpp", "actors/figures/connection_registry.hpp",
+                                              "actors/figures/kafka_metrics.hpp"},
+    "net/amqp/": PROTOCOL | AMQP_RECORDS | {"actors/coordination/cluster_records.hpp", "actors/coordination/known_topics.hpp",
+                                            "actors/figures/amqp_metrics.hpp", "actors/partition_bell.hpp",
+                                            "actors/peer_board.hpp", "actors/rules/", "config/limits.hpp"},
+    "net/client/": MODEL | SCHEMA | BOTH_ENDS | {"net/wire_codec.hpp", "net/wire_error.hpp", "tls/"},
     "net/ends/": NOUNS | {"net/client/client.hpp"},
     "net/http/": NOUNS | {"net/listening.hpp", "net/frontend/loop_queue.hpp", "tls/", "config/"},
-    "net/rpc/": MODEL | SCHEMA | BOTH_ENDS | {"net/frontend/", "net/wire_codec.hpp", "actors/figures/edge_counters.hpp"},
+    "net/rpc/": MODEL | SCHEMA | BOTH_ENDS | {"net/frontend/", "net/wire_codec.hpp", "actors/figures/edge_counters.hpp",
+                                              "actors/rules/serving/requests.hpp"},
     "net/model/": NOUNS,
     "net/wire_": MODEL | SCHEMA,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
@@ -83,7 +90,8 @@ PARTS = {
     "net/plain_words.hpp": set(),
     "net/wake_signal.hpp": set(),
     "net/watch_for_silence.hpp": set(),
-    "storage/kafka/": NOUNS | {"storage/format.capnp.h"},
+    "storage/amqp/": NOUNS,
+    "storage/kafka/": NOUNS | {"storage/format.capnp.h", "storage/amqp/names.hpp"},
     "storage/model/": {"storage/format.capnp.h"},
     "storage/": {"storage/"},
     "tests/": None,
@@ -98,7 +106,7 @@ LIBRARIES = {
     "LevelDB": (r"leveldb/", r"storage/.*\.cpp$|tests/"),
     "libpqxx": (r"pqxx/|libpq-fe\.h$", r"net/ends/postgresql(_connection|_values)?\.[ch]pp$|examples/|tests/"),
     "OpenSSL": (r"openssl/", r"tls/(.*\.cpp|openssl\.hpp)$|actors/access/.*\.cpp$|tests/"),
-    "PCRE2": (r"pcre2\.h$", r"actors/rules/amqp/name_pattern\.cpp$"),
+    "PCRE2": (r"pcre2\.h$", r"storage/amqp/name_pattern\.cpp$"),
     "SQLite": (r"sqlite3\.h$", r"net/ends/sqlite(_statements)?\.[ch]pp$|examples/|tests/"),
     "zlib, LZ4 or Snappy": (r"(zlib|lz4.*|snappy.*)\.h$", r"storage/kafka/.*\.cpp$|tests/"),
     "ZooKeeper": (r"zookeeper/", r"actors/coordination/.*\.cpp$|tests/"),
@@ -112,9 +120,16 @@ BESIDE_FRONTEND = re.compile(r"net/(?!frontend/)")
 ACTOR_HEADERS = re.compile(r"actors/(messages|context)\b")
 ACTOR_WORDS = re.compile(r"\b(caf|atom)::")
 
+# State machines and codecs without I/O, clock or randomness.
+PURE = ("actors/rules/", "net/amqp/rules/", "net/kafka/rules/", "storage/amqp/", "storage/kafka/batch_options",
+        "storage/kafka/broker_table", "storage/kafka/group_state", "storage/kafka/wire")
+# Released types that only users' programs may include.
+COMPATIBILITY = "actors/messages/client_calls.hpp"
+
 # Who must not reach a library, over however many headers of ours.
 NEVER_REACH = {
-    "actors/rules/": ["CAF", "Cap'n Proto", "LevelDB", "OpenSSL", "ZooKeeper"],
+    **dict.fromkeys(PURE, ["CAF", "Cap'n Proto", "LevelDB", "OpenSSL", "ZooKeeper"]),
+    **dict.fromkeys(["net/amqp/", "net/kafka/", "net/rpc/"], ["CAF", "LevelDB", "ZooKeeper"]),
     "net/admin/": ["CAF", "Cap'n Proto", "LevelDB", "ZooKeeper"],
     "net/api/": ["CAF", "LevelDB", "ZooKeeper"],
     "net/client/": ["CAF", "LevelDB", "ZooKeeper"],
@@ -125,7 +140,7 @@ NEVER_REACH = {
     "storage/": ["CAF", "ZooKeeper"],
 }
 
-# In actors/rules: input in, decisions out.
+# In PURE: input in, decisions out.
 RULES_HEADERS = re.compile(
     r"<(atomic|condition_variable|ctime|fstream|future|iostream|mutex|random|shared_mutex|thread|"
     r"time\.h|unordered_map|unordered_set|unistd\.h|sys/.*)>")
@@ -194,7 +209,10 @@ def layer_of(path):
 
 
 def allowed(part, path):
-    if layer_of(path) > layer_of(part):
+    if path == COMPATIBILITY:
+        return part == "tests/"
+    # An admin call is one struct from the socket to the leader. net/model has nothing but such structs.
+    if layer_of(path) > layer_of(part) and not (part == "actors/admin/" and part_of(path) == "net/model/"):
         return False
     if PARTS[part] is None:
         return True
@@ -279,7 +297,7 @@ def breaches(root):
     for source in sources.values():
         each = list(direct_breaches(source)) + list(reach_breaches(sources, source))
         each += list(protocol_breaches(source))
-        if source.path.startswith(("actors/rules/", "net/ends/relay_rules", "net/ends/relay_ports")):
+        if source.path.startswith((*PURE, "net/ends/relay_rules", "net/ends/relay_ports")):
             each += list(rules_breaches(source))
         found |= {(source.path, line, words) for line, words in each}
     return [f"{path}:{line}: {words}" for path, line, words in sorted(found)], len(sources)

@@ -60,10 +60,26 @@ class IncludeRules(unittest.TestCase):
             found = breaches_with(net__amqp__a_dot_cpp='#include "net/rpc/services.hpp"\n')
         self.assert_one(found, "net/amqp/a.cpp:1: no protocol includes another")
 
+    def test_no_protocol_reaches_caf_through_the_frontend(self):
+        for folder in ("amqp", "kafka", "rpc", "api"):
+            found = breaches_with(net__frontend__a_dot_hpp='#include "actors/messages.hpp"\n',
+                                  **{f"net/{folder}/a.cpp": '#include "net/frontend/a.hpp"\n'})
+            self.assert_one(found, f"net/{folder}/a.cpp:1: reaches CAF")
+
+    def test_the_rules_of_a_protocol_are_pure(self):
+        for folder in ("net/amqp/rules", "net/kafka/rules", "storage/amqp"):
+            self.assert_one(breaches_with(**{f"{folder}/a.cpp": "#include <random>\n"}), "has no place in rules")
+
+    def test_the_product_does_not_include_the_compatibility_header(self):
+        for folder in ("actors", "apps"):
+            self.assert_one(breaches_with(**{f"{folder}/a.cpp": '#include "actors/messages/client_calls.hpp"\n'}),
+                            "may not include actors/messages/client_calls.hpp")
+
     def test_below_net_only_the_frontend_talks_to_actors(self):
         for text in ('#include "actors/messages.hpp"\n', "void f() { caf::anon_send(to); }\n"):
             with mock.patch.dict(PARTS, {"net/rpc/": {"actors/"}}):
-                self.assert_one(breaches_with(net__rpc__a_dot_cpp=text), "only the frontend talks to actors")
+                found = breaches_with(net__rpc__a_dot_cpp=text)
+            self.assert_one([line for line in found if "reaches CAF" not in line], "only the frontend talks to actors")
 
     def test_actors_keep_to_the_store_and_the_limits(self):
         self.assert_one(breaches_with(actors__a_dot_cpp='#include "config/options.hpp"\n'),

@@ -3,6 +3,7 @@
 #include "actors/coordination/embedded_coordinator.hpp"
 #include "actors/node/alarm_desk.hpp"
 #include "actors/node/storage_writer.hpp"
+#include "actors/rules/alarms/alarm_book.hpp"
 
 #include <catch2/catch.hpp>
 

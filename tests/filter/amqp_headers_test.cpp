@@ -1,6 +1,6 @@
 // Filters on messages as the AMQP gateway stores them.
-#include "actors/rules/amqp/envelope.hpp"
-#include "actors/rules/amqp/field_table.hpp"
+#include "net/amqp/rules/envelope.hpp"
+#include "storage/amqp/field_table.hpp"
 #include "tests/filter/verdicts.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,6 +1,6 @@
 #include "tests/node/amqp_peer.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <catch2/catch.hpp>
 

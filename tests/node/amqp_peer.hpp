@@ -1,7 +1,7 @@
 // An AMQP client that sends what a test tells it to, and reads only when it is told to.
 #pragma once
 
-#include "actors/rules/amqp/methods.hpp"
+#include "net/amqp/rules/methods.hpp"
 
 #include <chrono>
 

@@ -1,7 +1,7 @@
 // One connection sends the oldest version of each request, so responses have fixed layouts.
 #include "tests/node/limits_kafka.hpp"
 
-#include "actors/rules/kafka/apis.hpp"
+#include "net/kafka/rules/apis.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "tests/system/free_port.hpp"
 

@@ -3,6 +3,7 @@
 #include "tests/node/hosted_node.hpp"
 
 #include "actors/context.hpp"
+#include "actors/rules/alarms/told_alarms.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -5,22 +5,25 @@ namespace waybill::test {
 namespace {
 
 /// A connection's port that looks at the answers.
-class spying_port final : public client_port {
+class spying_port final : public session_port {
 public:
-  spying_port(port_ptr inner, std::shared_ptr<known_sessions> known)
+  spying_port(session_port_ptr inner, std::shared_ptr<known_sessions> known)
       : inner_{std::move(inner)}, known_{std::move(known)} {}
 
-  void answer(call_id call, client_answer what) override {
+  void respond(call_id call, session_answer what) override {
+    inner_->respond(call, std::move(what));
+  }
+  void opened(call_id call, caf::actor session, session_answer what) override {
     {
       const std::lock_guard lock{known_->guard};
-      if (const auto* in = std::get_if<logged_in>(&what))
-        known_->admins.push_back(in->session.address());
-      if (const auto* opened = std::get_if<opened_producer>(&what))
-        known_->producers.push_back(opened->session.address());
-      if (const auto* joined = std::get_if<subscribed>(&what))
-        known_->consumers.push_back(joined->session.address());
+      if (std::holds_alternative<producer_info>(what))
+        known_->producers.push_back(session.address());
+      else if (std::holds_alternative<subscription_info>(what))
+        known_->consumers.push_back(session.address());
+      else
+        known_->admins.push_back(session.address());
     }
-    inner_->answer(call, std::move(what));
+    inner_->opened(call, std::move(session), std::move(what));
   }
   void deliver(subscription_id to, chunks what) override { inner_->deliver(to, std::move(what)); }
   void settled(subscription_id to, std::uint32_t partition,
@@ -35,7 +38,7 @@ public:
   }
 
 private:
-  port_ptr inner_;
+  session_port_ptr inner_;
   std::shared_ptr<known_sessions> known_;
 };
 
@@ -44,18 +47,18 @@ session_supervisor_actor::behavior_type session_spy(session_supervisor_actor::po
                                                     std::shared_ptr<known_sessions> known) {
   // It ends with the one that it stands for: the role is free then, as it would be.
   self->link_to(real);
-  const auto spied = [known](const port_ptr& port) -> port_ptr {
+  const auto spied = [known](const session_port_ptr& port) -> session_port_ptr {
     return std::make_shared<spying_port>(port, known);
   };
   return {
-      [self, real, spied](atom::login, const port_ptr& port, call_id call) {
+      [self, real, spied](atom::login, const session_port_ptr& port, call_id call) {
         self->send(real, atom::login_v, spied(port), call);
       },
-      [self, real, spied](atom::open, const port_ptr& port, call_id call,
+      [self, real, spied](atom::open, const session_port_ptr& port, call_id call,
                           const open_producer_call& what) {
         self->send(real, atom::open_v, spied(port), call, what);
       },
-      [self, real, spied](atom::subscribe, const port_ptr& port, call_id call,
+      [self, real, spied](atom::subscribe, const session_port_ptr& port, call_id call,
                           const subscribe_call& what) {
         self->send(real, atom::subscribe_v, spied(port), call, what);
       },

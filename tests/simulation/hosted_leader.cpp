@@ -16,6 +16,15 @@ namespace {
 
 constexpr std::size_t entries_in_memory = 12;
 
+/// One attempt at publishing a batch.
+struct attempt {
+  bool is_in_log = false; ///< it has appended the batch, or waits for an earlier attempt's entry
+  bool is_answered = false;
+  bool is_denied = false; ///< the answer said "not applied"
+
+  void check() const { demand(!is_denied || !is_in_log, "an appended batch is \"not applied\""); }
+};
+
 leader_terms terms_of(const scene& s, const host& at, won_claim won,
                       std::vector<peer_sight> peers) {
   if (s.makes(mistake::forgets_attempts))
@@ -97,10 +106,25 @@ void hosted_leader::publish(const publish_request& request, receipt_to answer) {
         repeat->as.entry.index < rules().commits().start())
       rules().append(entry_kind::messages, request.messages, request.body);
   }
+  const auto tried = std::make_shared<attempt>();
+  const auto checked = [this, tried, answer = std::move(answer)](publish_outcome outcome) {
+    if (scene_.makes(mistake::denies_pending_batches))
+      outcome.why = not_applied(outcome.why);
+    tried->is_answered = true;
+    tried->is_denied =
+        outcome.why.code != ec::none && outcome.why.effect == request_effect::not_applied;
+    tried->check();
+    scene_.seen.saw("batch not applied", tried->is_denied);
+    scene_.seen.saw("appended batch without a receipt",
+                    tried->is_in_log && outcome.why.code != ec::none);
+    answer(std::move(outcome));
+  };
   if (!rules().is_leading())
-    return desk.publish(request, std::move(answer));
+    return desk.publish(request, checked);
   const auto end = rules().log().next_offset();
-  desk.publish(request, std::move(answer));
+  desk.publish(request, checked);
+  tried->is_in_log = rules().log().next_offset() > end || !tried->is_answered;
+  tried->check();
   check_length(scene_, rules(), end);
 }
 

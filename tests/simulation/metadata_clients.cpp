@@ -1,9 +1,9 @@
 // Each change reads the coordinator's record and writes over it, as the product's writers do.
 #include "metadata_clients.hpp"
 
-#include "actors/rules/amqp/records.hpp"
-#include "actors/rules/kafka/broker_table.hpp"
-#include "actors/rules/kafka/group_state.hpp"
+#include "storage/amqp/records.hpp"
+#include "storage/kafka/broker_table.hpp"
+#include "storage/kafka/group_state.hpp"
 
 #include <nlohmann/json.hpp>
 

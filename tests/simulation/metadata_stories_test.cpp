@@ -1,6 +1,6 @@
 // Single histories of the metadata replica, mostly with AMQP's records.
-#include "actors/rules/amqp/records.hpp"
 #include "metadata_world.hpp"
+#include "storage/amqp/records.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -40,6 +40,7 @@ std::string_view to_string(mistake what) {
       "every first attempt is flagged as a first delivery",
       "a take grants credit",
       "a closing overlooks what is appended",
+      "a pending batch is answered as not applied",
       "the last decision wins",
       "a seek reopens a rollback",
       "a producer may begin with any sequence",

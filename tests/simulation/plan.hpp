@@ -64,14 +64,15 @@ enum class mistake : std::uint8_t {
   stops_counting_removed,    ///< when the removal is proposed, not when it is settled
   resumes_epoch,             ///< after a restart, because the record names it
   forgets_attempts,          ///< a new leader begins to count anew
-  answers_end_of_log,    ///< instead of the message's last entry; and the index alone is believed
-  replaces_whole_copies, ///< by a leader's checkpoint, although the replica has all of it
-  claims_without_asking, ///< although its log may have been cut short since it answered for it
-  flags_first_attempts,  ///< as first deliveries, whatever happened to the message before
-  takes_by_credit,       ///< a take grants a credit of one, which stays
-  closes_by_count,       ///< by what is committed, although messages are appended
-  last_decision_wins,    ///< a leader takes a decision that opposes an earlier one
-  seek_reopens_rollback, ///< like any other settled message
+  answers_end_of_log,     ///< instead of the message's last entry; and the index alone is believed
+  replaces_whole_copies,  ///< by a leader's checkpoint, although the replica has all of it
+  claims_without_asking,  ///< although its log may have been cut short since it answered for it
+  flags_first_attempts,   ///< as first deliveries, whatever happened to the message before
+  takes_by_credit,        ///< a take grants a credit of one, which stays
+  closes_by_count,        ///< by what is committed, although messages are appended
+  denies_pending_batches, ///< a leader that ends answers them with "not applied"
+  last_decision_wins,     ///< a leader takes a decision that opposes an earlier one
+  seek_reopens_rollback,  ///< like any other settled message
   takes_any_first_sequence, ///< of a Kafka producer that the partition has never seen
   reads_position_unchecked, ///< without proof that the leader still leads
   counts_held_as_waiting,   ///< a new leader drops what is beyond a length limit at once

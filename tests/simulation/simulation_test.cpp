@@ -2,11 +2,11 @@
 // search finds each mistake that breaks one. `--rng-seed N` begins with that seed; without it the
 // same commit is judged by the same histories everywhere. `waybill-simulate` searches beyond them.
 #include "search.hpp"
+#include "tests/support/histories.hpp"
 
 #include <catch2/catch.hpp>
 
 #include <algorithm>
-#include <cstdlib>
 #include <iostream>
 #include <string_view>
 #include <thread>
@@ -19,11 +19,7 @@ namespace {
 constexpr std::uint64_t rare_way_histories = 2'000;
 constexpr std::uint64_t further_histories = 10'000;
 
-/// So many as WAYBILL_HISTORIES_PERCENT says of those that are usual; all of them without it.
-std::uint64_t histories(std::uint64_t usual) {
-  const char* percent = std::getenv("WAYBILL_HISTORIES_PERCENT");
-  return percent ? usual * std::strtoull(percent, nullptr, 10) / 100 : usual;
-}
+using test::histories;
 
 std::uint64_t first_seed() { return std::max(1u, Catch::rngSeed()); }
 
@@ -174,6 +170,7 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
                         "transaction decided under a later leader",
                         "transaction rolled back",
                         "undecided message dropped by retention"});
+  require_seen(result, {"appended batch without a receipt", "batch not applied"});
   require_seen_in_trash(result);
 }
 
@@ -251,6 +248,8 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"more than one message for a take"};
   case mistake::closes_by_count:
     return {"is unsettled in a closed partition"};
+  case mistake::denies_pending_batches:
+    return {"an appended batch is \"not applied\""};
   case mistake::last_decision_wins:
     return {"contradicts the first decision"};
   case mistake::seek_reopens_rollback: // the store may have freed the message by then

@@ -1,6 +1,7 @@
 // What a scrape costs: fills a board as the leaders of many topics do, serves it over HTTP, and
 // tells the processor time of the thread that answers, kernel's share and sending included. Exits
 // with 1 if the median is beyond a bound.
+#include "actors/figures/figures_board.hpp"
 #include "actors/figures/metrics_page.hpp"
 #include "net/http/http_server.hpp"
 #include "tests/support/http_peer.hpp"

@@ -1,6 +1,8 @@
 // The steps of a round: the lists of topics and nodes, then each node's summary, then the picture.
 #include "actors/figures/desk/gatherer.hpp"
 
+#include "actors/figures/figures_board.hpp"
+
 namespace waybill {
 
 namespace {

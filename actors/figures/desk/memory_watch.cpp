@@ -1,6 +1,7 @@
 // Looks once a second whether a publisher has been denied memory.
 #include "actors/figures/desk/memory_watch.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "storage/model/memory_pool.hpp"
 
 namespace waybill {

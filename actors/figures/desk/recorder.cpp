@@ -4,6 +4,7 @@
 #include "actors/figures/client_lists.hpp"
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/edge_counters.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/process_figures.hpp"
 
 #include <filesystem>

@@ -1,6 +1,8 @@
 // A leader's messages to sessions.
 #include "actors/partition/leading/client_lines.hpp"
 
+#include "actors/figures/figures_board.hpp"
+
 namespace waybill {
 
 void client_lines::publish(publish_desk& to, const publisher_actor& session,
@@ -12,10 +14,10 @@ void client_lines::publish(publish_desk& to, const publisher_actor& session,
   if (request.refused.code != ec::none || memory->try_resize(request.body.size()))
     return to.publish(request, std::move(answer));
   auto refused = request;
-  refused.refused = {
-      ec::overloaded,
-      "the uncommitted messages of " + scope_.name() +
-          " have reached what its leader's memory.bytes-max allows; try again later"};
+  refused.refused = {ec::overloaded,
+                     "the uncommitted messages of " + scope_.name() +
+                         " have reached what its leader's memory.bytes-max allows; try again later",
+                     request_effect::not_applied, failure_remedy::wait};
   to.publish(refused, std::move(answer));
 }
 

@@ -1,6 +1,7 @@
 // A leader's lines to the sessions of its clients. Answers of one turn leave together.
 #pragma once
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/partition_loads.hpp"
 #include "actors/rules/serving/publish_desk.hpp"

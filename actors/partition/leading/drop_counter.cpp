@@ -1,9 +1,9 @@
 // Which entries drop messages, and under which name they count.
 #include "actors/partition/leading/drop_counter.hpp"
 
-#include "actors/rules/amqp/names.hpp"
-#include "actors/rules/amqp/streams.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
+#include "storage/amqp/names.hpp"
+#include "storage/model/stream_groups.hpp"
 
 #include <algorithm>
 

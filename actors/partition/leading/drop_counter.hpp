@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/figures/edge_counters.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/rules/replication/leader.hpp"
 

@@ -2,6 +2,7 @@
 #include "actors/partition/leading/figures_teller.hpp"
 
 #include "actors/figures/connection_registry.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/leading/lookup_desk.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/serving/group_expiry.hpp"

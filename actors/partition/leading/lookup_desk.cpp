@@ -2,6 +2,7 @@
 #include "actors/partition/leading/lookup_desk.hpp"
 
 #include "actors/figures/connection_registry.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/figures/log_extent.hpp"
 #include "actors/node/backup_service.hpp"
 #include "actors/node/browse_outcomes.hpp"

@@ -2,6 +2,7 @@
 #include "actors/partition/leading/partition_gauges.hpp"
 
 #include "actors/figures/connection_registry.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
 
 #include <algorithm>

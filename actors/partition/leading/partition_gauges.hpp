@@ -2,6 +2,7 @@
 // there, and taken back with the next checkpoint or when the leader ends.
 #pragma once
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/leading/group_gauges.hpp"
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/rules/replication/leader.hpp"

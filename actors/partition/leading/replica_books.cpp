@@ -1,6 +1,7 @@
 // A leader's questions to its replicas' stores, and the comparison of their answers.
 #include "actors/partition/leading/replica_books.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/receipt_survey.hpp"
 #include "actors/rules/books/damage.hpp"
 #include "actors/rules/books/outcomes.hpp"

@@ -1,6 +1,7 @@
 // The steps of an audit that nobody has asked for.
 #include "actors/partition/supervising/audit_round.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 // The actors of this node's replica of a partition, and its messages to other nodes.
 #include "actors/partition/supervising/own_copy.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/partition_leader.hpp"
 #include "actors/partition/replica_follower.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"

@@ -1,6 +1,8 @@
 // News of other nodes, and what is asked about them.
 #include "actors/partition/supervising/peer_table.hpp"
 
+#include "actors/figures/figures_board.hpp"
+
 #include <algorithm>
 #include <ranges>
 

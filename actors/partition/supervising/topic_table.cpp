@@ -1,6 +1,7 @@
 // A topic's beginning and end on this node, and its view for clients.
 #include "actors/partition/supervising/topic_table.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 
 #include <algorithm>

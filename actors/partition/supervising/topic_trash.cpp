@@ -1,6 +1,7 @@
 // A topic's way into the trash, and its two ways out.
 #include "actors/partition/supervising/topic_trash.hpp"
 
+#include "actors/figures/figures_board.hpp"
 #include "actors/node/disk_monitor.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 

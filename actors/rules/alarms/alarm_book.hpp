@@ -19,15 +19,6 @@ namespace waybill {
 inline constexpr std::size_t alarm_news_max = 1'000;    ///< remembered for clients that follow
 inline constexpr std::size_t alarms_listed_max = 2'000; ///< in one answer
 
-/// The changes since a caller's last question, and the alarms that stand now.
-struct alarm_news {
-  std::uint64_t last = 0;            ///< the number of the newest change
-  std::vector<alarm_report> raised;  ///< the standing alarms, the oldest first
-  std::uint64_t unlisted = 0;        ///< standing alarms beyond `alarms_listed_max`
-  std::vector<alarm_report> changes; ///< those after the number asked for, in order
-  std::uint64_t missed = 0;          ///< changes that are no longer remembered
-};
-
 class alarm_book {
 public:
   explicit alarm_book(const supervision_limits& limits) : restarts_{limits} {}

@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace waybill {
 
@@ -27,6 +28,27 @@ struct alarm_report {
   wall_time at{};           ///< when this report was announced
   std::uint64_t number = 0; ///< of this report; each process counts from 1
   bool anew = false;        ///< announce the alarm although it stands: it has grown worse
+};
+
+/// The changes since a caller's last question, and the alarms that stand now.
+struct alarm_news {
+  std::uint64_t last = 0;            ///< the number of the newest change
+  std::vector<alarm_report> raised;  ///< the standing alarms, the oldest first
+  std::uint64_t unlisted = 0;        ///< standing alarms beyond `alarms_listed_max`
+  std::vector<alarm_report> changes; ///< those after the number asked for, in order
+  std::uint64_t missed = 0;          ///< changes that are no longer remembered
+};
+
+/// What a client reports about itself.
+struct told_alarms {
+  struct alarm {
+    std::string name, detail;
+    bool raised = true;
+  };
+  std::string user; ///< empty: the client has no name
+  std::string source;
+  std::vector<alarm> alarms;
+  std::chrono::milliseconds stays{};
 };
 
 /// One line of the table of alarms.

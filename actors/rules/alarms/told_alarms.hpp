@@ -15,17 +15,6 @@ namespace waybill {
 inline constexpr std::size_t told_at_once_max = 32;
 inline constexpr std::chrono::milliseconds told_stays_max = std::chrono::days{1};
 
-struct told_alarms {
-  struct alarm {
-    std::string name, detail;
-    bool raised = true;
-  };
-  std::string user; ///< empty: the client has no name
-  std::string source;
-  std::vector<alarm> alarms;
-  std::chrono::milliseconds stays{};
-};
-
 class told_alarm_list {
 public:
   /// All or nothing. @param now the steady clock @returns the reports for the book

@@ -1,7 +1,7 @@
 // A catalog's bytes: each key and its value as a text, in the order of the keys.
 #include "actors/rules/backup/catalog.hpp"
 
-#include "actors/rules/kafka/group_state.hpp"
+#include "storage/kafka/group_state.hpp"
 #include "storage/model/bytes.hpp"
 
 namespace waybill {

@@ -74,10 +74,8 @@ bool is_unknowable(ec code) { return code == ec::number_reused || code == ec::to
 
 } // namespace
 
-/// Its code is `overloaded` in every release, so the words have to tell.
 bool is_timed_limit(const failure& why) {
-  return why.code == ec::overloaded &&
-         why.detail.find(" delivery.timed-max allows ") != std::string::npos;
+  return why.code == ec::overloaded && why.remedy == failure_remedy::split;
 }
 
 /// The same messages give the same bytes again.

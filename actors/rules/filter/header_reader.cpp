@@ -1,7 +1,7 @@
 // Writes AMQP's typed values as the text that a native producer would have sent.
 #include "actors/rules/filter/header_reader.hpp"
 
-#include "actors/rules/amqp/names.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <bit>
 #include <charconv>

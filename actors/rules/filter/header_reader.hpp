@@ -1,7 +1,7 @@
 // A message's headers as a filter sees them: its own, then those that an AMQP client gave it.
 #pragma once
 
-#include "actors/rules/amqp/message_fields.hpp"
+#include "storage/amqp/message_fields.hpp"
 #include "storage/model/kafka_header.hpp"
 
 #include <array>

@@ -1,7 +1,7 @@
 // Reads the priority from a message's headers.
 #include "actors/rules/filter/message_priority.hpp"
 
-#include "actors/rules/amqp/message_fields.hpp"
+#include "storage/amqp/message_fields.hpp"
 
 #include <algorithm>
 

@@ -23,14 +23,6 @@ enum class leader_sight : std::uint8_t {
   gone ///< its process has ended, it has let the partition go, or it was this node's former leader
 };
 
-/// Where a replica's log ends on disk, as its node tells a candidate before a claim.
-struct replica_end {
-  /// The node's current copy. It has no number if it is damaged or being filled, or if no copy
-  /// counts.
-  replica_name who;
-  log_position last;
-};
-
 /// A replica that considers a claim.
 struct candidate {
   replica_name self;

@@ -356,11 +356,6 @@ std::optional<failure> leader::refusal() const {
   return failure{ec::not_leader, "this leader of " + subject() + " has stopped; repeat"};
 }
 
-bool is_leader_refusal(const failure& why) {
-  return (why.code == ec::stopping && why.detail.starts_with("the node of ")) ||
-         (why.code == ec::not_leader && why.detail.starts_with("this leader of "));
-}
-
 void leader::stop(const moment& now) {
   time_.set(now);
   if (!is_serving())
@@ -387,7 +382,7 @@ void leader::step_down(const failure& why) {
   const bool is_for_clients =
       why.code == ec::storage_failed || why.code == ec::stopping || why.code == ec::unknown_topic;
   if (!has_ended())
-    end({is_for_clients ? why.code : ec::not_leader, why.detail}, why);
+    end(perhaps_applied({is_for_clients ? why.code : ec::not_leader, why.detail}), why);
 }
 
 void leader::step_down_for_another() {

@@ -176,8 +176,4 @@ private:
   succession succession_{*this};
 };
 
-/// Whether this is a `leader::refusal` of a leader that stops or has stopped, so that the call has
-/// had no effect. The failures of calls that it had accepted have the same codes, but other words.
-[[nodiscard]] bool is_leader_refusal(const failure& why);
-
 } // namespace waybill

@@ -1,6 +1,8 @@
 // Words for partitions that wait for a node, or for a person.
 #include "actors/rules/replication/offline_reason.hpp"
 
+#include "actors/rules/replication/election.hpp"
+
 #include <algorithm>
 #include <tuple>
 

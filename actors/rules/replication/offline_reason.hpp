@@ -1,7 +1,6 @@
 // Why a partition has no leader, in words that say what to do. Pure.
 #pragma once
 
-#include "actors/rules/replication/election.hpp"
 #include "actors/rules/replication/partition_record.hpp"
 
 #include <map>

@@ -130,4 +130,12 @@ match_entries(epoch promised, epoch sender, const log_position& previous,
               log_index own_committed,
               const std::function<std::optional<log_position>(log_index)>& at);
 
+/// Where a replica's log ends on disk, as its node tells a candidate before a claim.
+struct replica_end {
+  /// The node's current copy. It has no number if it is damaged or being filled, or if no copy
+  /// counts.
+  replica_name who;
+  log_position last;
+};
+
 } // namespace waybill

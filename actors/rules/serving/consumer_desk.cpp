@@ -19,8 +19,10 @@ constexpr std::size_t ranked_per_turn_max = 5'000; ///< messages of one group
 constexpr std::size_t proposals_max = 2;
 
 failure has_exclusive(const std::string& group, const leader& lead) {
-  return {ec::not_allowed, "group \"" + group + "\" of " + lead.subject() +
-                               " has an exclusive consumer: wait until it has left"};
+  return {ec::not_allowed,
+          "group \"" + group + "\" of " + lead.subject() +
+              " has an exclusive consumer: wait until it has left",
+          request_effect::not_applied, failure_remedy::wait};
 }
 
 } // namespace
@@ -65,9 +67,10 @@ std::optional<failure> consumer_desk::objection_to(const join_request& request) 
   }
   const auto count = request.is_sole ? context_.leases().count_of(request.group) : std::nullopt;
   if (count && count->receiving > 0)
-    return failure{ec::not_allowed, "group \"" + request.group + "\" of " +
-                                        context_.lead().subject() +
-                                        " has consumers, so none can be exclusive now"};
+    return failure{ec::not_allowed,
+                   "group \"" + request.group + "\" of " + context_.lead().subject() +
+                       " has consumers, so none can be exclusive now",
+                   request_effect::not_applied, failure_remedy::wait};
   return std::nullopt;
 }
 

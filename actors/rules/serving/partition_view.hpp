@@ -1,4 +1,4 @@
-// A partition as people see it. A plain value.
+// A partition and its topic as people see them. Plain values.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"
@@ -34,6 +34,18 @@ struct partition_view {
   /// So old a message will be when the time comes that it waits for: of those that wait, the most.
   milliseconds longest_wait{};
   transaction_view transactions{};
+};
+
+struct topic_details {
+  std::string name;
+  topic_id id;
+  wall_time created{};
+  retention_settings retention;
+  durability confirms = durability::replicated;
+  std::vector<partition_view> partitions;
+  std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
+  kafka_topic_options kafka{};
+  std::string former_name{}; ///< not empty: it is deleted, and in the trash
 };
 
 /// Fills in what the coordinator's record knows of a partition whose leader cannot tell.

@@ -80,7 +80,7 @@ batch_verdict publish_desk::judge(const publish_request& request) const {
     if (auto* const why = std::get_if<failure>(&verdict);
         why && why->code == ec::out_of_order &&
         lead.state().sequences().may_lack_earlier(claim, lead.leading()))
-      why->code = ec::unknown_producer;
+      *why = {ec::unknown_producer, std::move(why->detail)};
     return verdict;
   }
   if (request.producer == request_producer || request.producer == kafka_producer)
@@ -112,7 +112,7 @@ void publish_desk::publish(const publish_request& request, receipt_to answer, lo
     clients_.send_receipts();
   };
   if (const auto why = lead.refusal())
-    return refuse(*why);
+    return refuse(not_applied(*why));
   auto verdict = judge(request);
   if (const auto* const why = std::get_if<failure>(&verdict);
       why && why->code == ec::unknown_producer && lost == lost_batches::skipped)
@@ -227,8 +227,7 @@ result<std::uint32_t> publish_desk::check_times(const publish_request& request) 
   return counted;
 }
 
-/// Each message with a time takes memory, and room in every checkpoint. Gateways of all releases
-/// know this refusal by its words "delivery.timed-max allows".
+/// Each message with a time takes memory, and room in every checkpoint.
 std::optional<failure> publish_desk::no_room_for_timed(std::uint32_t more) const {
   const auto most = context_.bounds().delivery.timed_max;
   const auto held = context_.groups().timed_count() + timed_appended_;
@@ -241,7 +240,8 @@ std::optional<failure> publish_desk::no_room_for_timed(std::uint32_t more) const
                      std::to_string(most) +
                      ": try again when every group has settled some of them (without a group none "
                      "is settled; `waybill group list` shows each group's lag) and the topic no "
-                     "longer keeps them (`waybill topic describe`)"};
+                     "longer keeps them (`waybill topic describe`)",
+                 request_effect::not_applied, failure_remedy::split};
 }
 
 /// A decision is never refused for lack of room, so the limits on both outcomes apply here.

@@ -1,10 +1,11 @@
-// What clients and people ask of a partition's leader, and its answers. Plain values.
+// What clients and people ask of a session or a partition's leader, and the answers. Plain values.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"
 #include "actors/rules/delivery/transfers.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/error.hpp"
+#include "storage/model/origin.hpp"
 #include "storage/model/records.hpp"
 
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace waybill {
@@ -117,6 +119,24 @@ struct undecided_list {
 };
 
 // ---- Consumers and groups
+
+/// Messages of one entry on their way to one consumer.
+struct chunk {
+  std::uint32_t partition = 0;
+  shared_bytes batch; ///< a serialised Batch; perhaps compressed, for who accepts that
+  wall_time published{};
+  struct message {
+    message_offset offset;
+    std::uint32_t position = 0; ///< in `batch`
+    std::uint32_t attempt = 1;
+    std::uint32_t bytes = 0; ///< as counted against credit
+    bool is_first = false;   ///< as in `delivery_order`
+  };
+  std::vector<message> messages;
+  topic_id topic{}; ///< of a delivery, like `origin`
+  entry_origin origin{};
+};
+using chunks = std::vector<chunk>;
 
 /// The answer to a take. The message itself is delivered before it, like any other.
 struct taken_message {
@@ -246,6 +266,13 @@ struct letter_transfer {
   std::optional<std::string> doubt; ///< why nobody knows whether it arrived
 };
 using letter_transfers = std::map<message_offset, letter_transfer>;
+using transfers_ptr = std::shared_ptr<const letter_transfers>;
+struct letters_page {
+  letter_list letters;
+  message_offset next;
+  bool more = false;
+  transfers_ptr transfers{}; ///< none: not known, nobody leads the partition
+};
 /// What became of a transfer's batch: arrived there, or never will, or nobody knows.
 struct carried {
   transfer_step next = transfer_step::doubt; ///< not `repeat`
@@ -335,10 +362,83 @@ struct fetch_result {
   message_offset next{};               ///< no other message before this one is visible
   wall_time now{};                     ///< by the leader's clock
 };
+struct fetched_partition {
+  failure why{ec::none, {}};
+  bool is_out_of_range = false;
+  std::int64_t log_start = -1, high_watermark = -1; ///< -1: not known
+  std::vector<shared_bytes> batches{};              ///< in Kafka's format
+  std::uint64_t records = 0;
+  std::shared_ptr<void> memory{}; ///< counts the batches: keep it until they are written
+};
 /// What a client has really been sent, for traces.
 struct fetch_report {
   std::string client{};
   std::vector<offset_range> offsets{};
 };
+
+// ---- Sessions
+
+using call_id = tagged<struct call_tag>; ///< one call on one connection; its maker's number
+using subscription_id = tagged<struct subscription_tag>; ///< one subscription on one connection
+
+struct open_producer_call {
+  std::string topic, name;
+  std::uint64_t instance = 0;
+  bool take_over = false;
+  topic_id id{};                           ///< the topic must have it; 0: whichever has the name
+  std::vector<std::uint32_t> partitions{}; ///< of these alone; none: of all
+  naming named = naming::untold;
+  std::string user{}; ///< whose the name is to be; empty: an administrator asks
+  /// How long partitions that are open wait for the others. None: the session decides.
+  std::optional<std::chrono::milliseconds> wait_max{};
+  std::string transaction_owner{}; ///< of what it prepares: the user who has logged in
+  std::string sender{}; ///< the only AMQP `user_id` that its messages may have; empty: any
+};
+/// What a consumer says of its group. A group that it creates gets these settings.
+struct group_settings {
+  std::string filter{};      ///< an existing group must have the same; empty: the group's
+  milliseconds expires{};    ///< without a consumer; 0: never, or an hour for a broadcast
+  bool is_broadcast = false; ///< the group is of one instance, and starts at the end
+  std::int32_t priority = 0; ///< of the consumer itself, as in `join_request`
+  [[nodiscard]] bool any() const { return !filter.empty() || expires.count() != 0 || is_broadcast; }
+};
+struct subscribe_call {
+  subscription_id subscription; ///< chosen by the connection
+  std::string topic, group, consumer;
+  std::uint32_t credit_messages = 0;
+  std::uint64_t credit_bytes = 0;
+  bool accepts_compressed = false; ///< else the node decompresses for it
+  bool is_paused = false;          ///< from the start: messages come by `take` alone
+  bool is_sole = false;            ///< as in `join_request`
+  std::uint32_t first_asked = 0;   ///< the first take begins at this partition, modulo their number
+  group_settings settings{};
+};
+
+/// The answer that has nothing to tell but that it was done.
+struct done {};
+
+struct producer_info {
+  struct partition {
+    last_batch last;
+    failure why{ec::none, {}}; ///< else: out of service, and `last` is not known
+    std::uint64_t since = 0;
+  };
+  std::vector<partition> partitions;
+  topic_id topic{};
+  key_partitioner partitioner = key_partitioner::fnv1a;
+};
+struct subscription_info {
+  milliseconds lease{};
+  std::uint32_t partitions = 0;
+  topic_id topic{};
+  /// The partitions in which this call created the group. Known only if it has group settings.
+  std::vector<std::uint32_t> created{};
+};
+struct admin_answer {
+  std::shared_ptr<void> value;     ///< of the type that the request names
+  std::uint64_t shipped_bytes = 0; ///< count against the user's `deliver-bytes`
+};
+using session_answer = std::variant<failure, done, producer_info, subscription_info,
+                                    publish_outcome, settle_outcome, taken_message, admin_answer>;
 
 } // namespace waybill

@@ -40,9 +40,7 @@ Exit status: 0 nothing is missing; 1 something is missing, or not everything cou
 --messages: 0 every missing message was printed; 1 otherwise.)";
 
 /// The JSON of a record, behind its version.
-json record_of(const std::string& text) {
-  return json::parse(text.substr(text.find('\n') + 1), nullptr, false);
-}
+json record_of(const std::string& text) { return try_parse_json(text.substr(text.find('\n') + 1)); }
 
 /// A topic's name and record, as a node of a cluster knew them.
 json known_topic(topic_id id, const old_directory& old) {

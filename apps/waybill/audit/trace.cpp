@@ -1,5 +1,4 @@
 // `waybill trace`: what happened to a message?
-#include "actors/rules/amqp/names.hpp"
 #include "apps/waybill/audit/trace_text.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
@@ -7,6 +6,7 @@
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/browsing.hpp"
 #include "net/admin/letter_id.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill::cli {
 

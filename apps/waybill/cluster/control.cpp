@@ -42,7 +42,7 @@ std::optional<json> receive(const descriptor& from) {
   if (size <= 0)
     return std::nullopt;
   packet.resize(static_cast<std::size_t>(size));
-  auto read = json::parse(packet, nullptr, false);
+  auto read = try_parse_json(packet);
   return read.is_object() ? std::optional{std::move(read)} : std::nullopt;
 }
 

@@ -66,7 +66,7 @@ result<std::optional<plan>> remembered_plan(const path& directory) {
   std::ifstream in{file};
   if (!in)
     return std::optional<plan>{};
-  const auto found = json::parse(in, nullptr, false);
+  const auto found = try_parse_json(std::string{std::istreambuf_iterator{in}, {}});
   const auto number = [&found](const char* key) {
     const auto at = found.is_object() ? found.find(key) : found.end();
     return at != found.end() && at->is_number_unsigned() ? at->get<std::uint64_t>() : 0;

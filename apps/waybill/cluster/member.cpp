@@ -3,6 +3,7 @@
 
 #include "apps/waybill/cluster/ports.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <algorithm>
 #include <array>
@@ -15,8 +16,7 @@ namespace waybill::cli::cluster {
 
 namespace {
 
-constexpr milliseconds first_pause{500}; ///< before a restart; doubled with each fall
-constexpr milliseconds longest_pause{10'000};
+constexpr backoff restart_pauses{milliseconds{500}, milliseconds{10'000}};
 constexpr std::chrono::seconds steady_after{30}; ///< a run this long ends a series of falls
 constexpr std::chrono::seconds stop_patience{30};
 constexpr milliseconds probe_interval{50};
@@ -125,9 +125,10 @@ void member::fell(const std::string& how, instant now) {
     last_end_ += "; its last log line: " + last_line(how_.log);
   }
   if (now - started_ > steady_after)
-    falls_ = 0;
-  const auto pause = std::min(longest_pause, first_pause * (1u << std::min(falls_, 5u)));
-  falls_ += killed_by_us_ ? 0 : 1;
+    last_pause_ = {};
+  const auto pause = restart_pauses.after(last_pause_);
+  if (!killed_by_us_)
+    last_pause_ = pause;
   state_ = member_state::restarting;
   due_ = now + pause;
   news_ =

@@ -68,7 +68,7 @@ private:
   bool killed_by_us_ = false; ///< then the end is no sign of a fault
   bool ended_cleanly_ = true;
   instant started_{}, due_{}; ///< `due_`: the next start, or the end of our patience
-  std::uint32_t falls_ = 0;   ///< how often in a row the process ended by itself
+  milliseconds last_pause_{}; ///< after the process last ended by itself
   std::uint32_t failed_starts_ = 0;
   std::uint64_t restarts_ = 0;
   std::string last_end_;

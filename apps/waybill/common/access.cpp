@@ -83,7 +83,7 @@ std::optional<kept_login> read_login() {
   if (!text)
     throw client_error{text.error()};
   try {
-    const auto from = json::parse(*text);
+    const auto from = parse_json(*text);
     return kept_login{from.at("servers"),
                       from.at("user"),
                       from.at("token"),

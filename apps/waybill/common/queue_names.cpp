@@ -1,7 +1,7 @@
 // From a queue's name to its topic, and back.
 #include "apps/waybill/common/queue_names.hpp"
 
-#include "actors/rules/amqp/names.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill::cli {
 

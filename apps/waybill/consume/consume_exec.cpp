@@ -9,6 +9,7 @@
 #include "apps/waybill/work/sql_work.hpp"
 #include "apps/waybill/work/work.hpp"
 #include "net/admin/groups.hpp"
+#include "storage/model/backoff.hpp"
 
 #include <atomic>
 #include <limits>
@@ -29,8 +30,8 @@ struct command_failed : std::runtime_error {
 /// A group's policy may be changed while its commands run.
 constexpr std::chrono::seconds policy_known_for{10};
 
-/// The pauses between tries while nobody is there to work; each is twice the last.
-constexpr milliseconds first_pause{50}, longest_pause{2'000};
+/// The pauses between tries while nobody is there to work.
+constexpr backoff work_pauses{milliseconds{50}, milliseconds{2'000}};
 /// How long one message waits for that, unless --timeout says otherwise.
 constexpr milliseconds usual_holding{30'000};
 
@@ -145,7 +146,7 @@ private:
   /// Work that cannot begin is no failure of the message, and costs no attempt.
   std::optional<work_failure> result_of(const message& m) {
     const auto began = clock::now();
-    for (auto pause = first_pause;; pause = std::min(2 * pause, longest_pause)) {
+    for (auto pause = work_pauses.first;; pause = work_pauses.after(pause)) {
       try {
         auto result = work_->on(m);
         if (is_waiting_.exchange(false))

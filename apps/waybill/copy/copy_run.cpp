@@ -71,7 +71,7 @@ void copy_run::attempt(const std::function<void()>& task) {
   try {
     return task();
   } catch (const client_error& e) {
-    why = {e.code(), e.what()};
+    why = e.as_failure();
   } catch (const std::exception& e) {
     why = {ec::rejected, e.what()};
   }

@@ -23,7 +23,7 @@ std::optional<letter_id> id_of(std::string_view line, const std::string& topic) 
   if (!line.starts_with(record_begins))
     return std::nullopt;
   line.remove_prefix(record_begins.size());
-  const auto place = parse_place(line.substr(0, line.find('"')));
+  const auto place = admin::parse_place(line.substr(0, line.find('"')));
   return place && place->topic == topic ? std::optional{place->id} : std::nullopt;
 }
 

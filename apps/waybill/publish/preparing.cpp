@@ -10,7 +10,7 @@ namespace {
 /// A string, or a whole number as its digits. A fraction may not come back as it was written.
 result<std::string> id_in_json(const std::string& line, const std::string& field) {
   const auto top_level_only = [](int depth, json::parse_event_t, json&) { return depth <= 1; };
-  const auto object = json::parse(line, top_level_only, false);
+  const auto object = try_parse_json(line, top_level_only);
   if (!object.is_object())
     return failure{ec::bad_argument, "it is not a JSON object, which --id-field requires"};
   const auto found = object.find(field);

@@ -3,10 +3,10 @@
 
 #include "actors/access/user_records.hpp"
 #include "actors/metadata/rows.hpp"
-#include "actors/rules/amqp/saved_queue.hpp"
-#include "actors/rules/kafka/group_state.hpp"
 #include "apps/waybill/restore/topics_as_of.hpp"
 #include "net/admin/text.hpp"
+#include "storage/amqp/saved_queue.hpp"
+#include "storage/kafka/group_state.hpp"
 
 #include <algorithm>
 #include <array>

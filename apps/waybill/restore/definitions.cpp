@@ -1,13 +1,13 @@
 // Converts between a coordinator's records and the lines of a node's store.
 #include "apps/waybill/restore/definitions.hpp"
 
-#include "actors/rules/amqp/records.hpp"
-#include "actors/rules/kafka/group_state.hpp"
 #include "actors/rules/metadata/replica.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/when.hpp"
 #include "net/client/client.hpp"
+#include "storage/amqp/records.hpp"
+#include "storage/kafka/group_state.hpp"
 #include "storage/model/trash.hpp"
 
 #include <cstdlib>

@@ -1,5 +1,4 @@
 // `waybill restore ARCHIVE`: chooses the base and the topics, and writes the directory.
-#include "actors/rules/amqp/records.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 #include "apps/waybill/backup/archive_reader.hpp"
 #include "apps/waybill/backup/archive_upkeep.hpp"
@@ -10,6 +9,7 @@
 #include "apps/waybill/restore/read_ahead.hpp"
 #include "apps/waybill/restore/report.hpp"
 #include "config/wrap.hpp"
+#include "storage/amqp/records.hpp"
 
 #include <atomic>
 
@@ -301,8 +301,8 @@ void note_deleted(context& c, const base_index& index, const definitions& catalo
 }
 
 /// Only reading a section finds a flipped bit, so `--partial` cannot know of it beforehand.
-void require_sound_files(const base_reader& base, const result<void>& outcome) {
-  if (!outcome && outcome.error().detail.starts_with("`" + base.folder().string()))
+void require_sound_files(const read_ahead& source, const result<void>& outcome) {
+  if (!outcome && source.has_failed())
     refuse_restore(outcome.error().code,
                    sentence(outcome.error().detail) +
                        " Replace the file, or move it away and use --partial.");
@@ -344,7 +344,7 @@ status restore_archive(context& c, const restore_options& options) {
                  ? failure{ec::stopping, "Interrupted: run the command again to start over."}
                  : result<void>{};
     });
-    require_sound_files(*base, written);
+    require_sound_files(source, written);
   }
   into.tidy(replica_builder::which::changed);
   catalog.write(into.data());

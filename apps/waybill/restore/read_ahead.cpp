@@ -48,7 +48,7 @@ result<void> read_ahead::visit_oldest(const section_visitor& visit) {
 result<std::vector<entry>> read_ahead::read_entries(const archive_section& section,
                                                     const section_ref& where) {
   auto& entries = queue_.front().entries;
-  return entries.valid() ? entries.get() : base_.read_entries(section, where);
+  return noted(entries.valid() ? entries.get() : base_.read_entries(section, where));
 }
 
 } // namespace waybill::cli::restoring

@@ -22,11 +22,13 @@ public:
   [[nodiscard]] result<std::vector<entry>> read_entries(const archive_section& section,
                                                         const section_ref& where) override;
   [[nodiscard]] result<checkpoint> read_checkpoint(const archived_state& state) override {
-    return base_.read_checkpoint(state);
+    return noted(base_.read_checkpoint(state));
   }
   [[nodiscard]] result<std::vector<letter_change>> read_letters(const section_ref& where) override {
-    return base_.read_letters(where);
+    return noted(base_.read_letters(where));
   }
+  /// Whether a section could not be read.
+  [[nodiscard]] bool has_failed() const { return has_failed_; }
 
 private:
   struct queued_section {
@@ -35,10 +37,16 @@ private:
     std::future<result<std::vector<entry>>> entries{}; ///< not valid: too small for a thread
   };
   [[nodiscard]] result<void> visit_oldest(const section_visitor& visit);
+  template <class T>
+  [[nodiscard]] result<T> noted(result<T> read) {
+    has_failed_ = has_failed_ || !read;
+    return read;
+  }
 
   base_reader& base_;
   std::deque<queued_section> queue_;
   std::size_t queued_bytes_ = 0;
+  bool has_failed_ = false;
 };
 
 } // namespace waybill::cli::restoring

@@ -2,10 +2,9 @@
 // one is complete wherever the process is killed.
 #include "apps/waybill/restore/target.hpp"
 
+#include "net/admin/json.hpp"
 #include "net/client/client.hpp"
 #include "net/client/replace_file.hpp"
-
-#include <nlohmann/json.hpp>
 
 #include <sys/file.h>
 
@@ -205,11 +204,10 @@ void target::save_reached(wall_time reached) {
 
 std::string target::first_host(const std::string& own) {
   const auto line = value_of(data_->record(host_key)).value_or("");
-  if (const auto host = nlohmann::json::parse(line.substr(line.find('\n') + 1), nullptr, false);
-      host.is_string())
+  if (const auto host = try_parse_json(line.substr(line.find('\n') + 1)); host.is_string())
     return host.get<std::string>();
   if (data_->has_room_for_records(0))
-    require(data_->write({{}, {{host_key, "1\n" + nlohmann::json(own).dump()}}, {}}));
+    require(data_->write({{}, {{host_key, "1\n" + json(own).dump()}}, {}}));
   return own;
 }
 

@@ -2,8 +2,8 @@
 #include "apps/waybill/restore/topics_as_of.hpp"
 
 #include "actors/metadata/rows.hpp"
-#include "actors/rules/amqp/saved_queue.hpp"
 #include "net/admin/text.hpp"
+#include "storage/amqp/saved_queue.hpp"
 #include "storage/model/trash.hpp"
 
 namespace waybill::cli::restoring {

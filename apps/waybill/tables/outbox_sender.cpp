@@ -53,7 +53,7 @@ public:
       state_->stop({e.code(), e.what()});
       for (std::size_t i = 0; i < lines_.size(); ++i)
         state_->give_up({lines_[i].number, std::move(messages_[i].body), lines_[i].newline},
-                        {e.code(), e.what()});
+                        e.as_failure());
     }
     lines_.clear();
     messages_.clear();

@@ -1,13 +1,13 @@
 // `waybill trash`: list, restore, empty.
 #include "apps/waybill/trash/trash.hpp"
 
-#include "actors/rules/amqp/names.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/requests.hpp"
+#include "storage/amqp/names.hpp"
 #include "storage/model/trash.hpp"
 
 #include <algorithm>

@@ -1,10 +1,10 @@
 // Converts between field tables and JSON. Both are nested at most 32 deep.
 #include "net/admin/definitions/amqp_arguments.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
 #include "net/admin/definitions/document.hpp"
 #include "net/admin/operation.hpp"
 #include "net/admin/text.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <algorithm>
 #include <bit>

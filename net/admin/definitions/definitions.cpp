@@ -2,13 +2,13 @@
 #include "net/admin/definitions/definitions.hpp"
 
 #include "actors/rules/access/passwords.hpp"
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/admin/definitions/document.hpp"
 #include "net/admin/given_arguments.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/users.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <algorithm>
 #include <cerrno>

@@ -160,7 +160,7 @@ json parse_document(std::string_view bytes) {
     return json::object();
   document_checker checker{text};
   json::sax_parse(text, &checker);
-  return json::parse(text);
+  return parse_json(text);
 }
 
 } // namespace waybill::admin

@@ -2,11 +2,11 @@
 #include "net/admin/definitions/export.hpp"
 
 #include "actors/rules/access/users.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/names.hpp"
 #include "config/amounts.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/admin/definitions/rabbitmq.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill::admin {
 

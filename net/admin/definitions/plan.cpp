@@ -2,13 +2,13 @@
 #include "net/admin/definitions/plan.hpp"
 
 #include "actors/rules/access/grants.hpp"
-#include "actors/rules/amqp/arguments.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "config/amounts.hpp"
 #include "config/limits.hpp"
 #include "net/admin/definitions/plan_amqp.hpp"
 #include "net/admin/text.hpp"
+#include "storage/amqp/arguments.hpp"
 
 #include <algorithm>
 

@@ -1,10 +1,10 @@
 // Declarations are compared by the rules of AMQP's own methods.
 #include "net/admin/definitions/plan_amqp.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/topology.hpp"
 #include "net/admin/definitions/route_graph.hpp"
+#include "net/amqp/rules/topology.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <algorithm>
 

@@ -1,8 +1,8 @@
 // Converts the policies of each virtual host on a preview: first all at once, then step by step.
 #include "net/admin/definitions/policy_conversion.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
 #include "net/admin/definitions/policy_preview.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <algorithm>
 

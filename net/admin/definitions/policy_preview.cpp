@@ -1,8 +1,8 @@
 // Plays changes through on a topology of its own, and compares the terms that result.
 #include "net/admin/definitions/policy_preview.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/names.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <algorithm>
 

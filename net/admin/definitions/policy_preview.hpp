@@ -1,7 +1,7 @@
 // What changes of policies would do to the queues and exchanges that exist. Pure.
 #pragma once
 
-#include "actors/rules/amqp/topology.hpp"
+#include "net/amqp/rules/topology.hpp"
 #include "net/model/amqp_definitions.hpp"
 
 namespace waybill::admin {

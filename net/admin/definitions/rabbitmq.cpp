@@ -1,13 +1,13 @@
 // Reads and writes single objects, and writes a whole file.
 #include "net/admin/definitions/rabbitmq.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/records.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/admin/definitions/document.hpp"
 #include "net/admin/definitions/export.hpp"
 #include "net/admin/operation.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/records.hpp"
 
 #include <cmath>
 

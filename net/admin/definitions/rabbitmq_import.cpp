@@ -1,12 +1,12 @@
 // Sorts the objects of RabbitMQ's file into those that a cluster takes, and those that it cannot.
 #include "net/admin/definitions/rabbitmq.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/topology.hpp"
 #include "net/admin/definitions/document.hpp"
 #include "net/admin/operation.hpp"
 #include "net/admin/text.hpp"
+#include "net/amqp/rules/topology.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <set>
 

@@ -20,6 +20,10 @@ WAYBILL_TABLE(problem_answer, "", "",
                   WAYBILL_JSON(code, "code", "A stable error code, as listed in docs/errors.md"),
                   WAYBILL_JSON(retry, "retry", "Whether the same request may succeed later"),
                   WAYBILL_JSON(detail, "detail"),
+                  WAYBILL_JSON(effect, "effect", "Whether the request may have changed anything")
+                      .one_of("unknown not_applied"),
+                  WAYBILL_JSON(remedy, "remedy", "What to do next, as described in docs/errors.md")
+                      .one_of("give_up retry wait find_leader reconnect reopen split"),
               });
 WAYBILL_TABLE(
     problem_progress, "", "",

@@ -36,7 +36,7 @@ struct problem_answer {
   std::uint32_t status = 0;
   std::string_view code;
   bool retry = false;
-  std::string_view detail;
+  std::string_view detail, effect, remedy;
 };
 WAYBILL_HAS_TABLE(problem_answer);
 /// What a failed publish, settle or decision adds to its problem.

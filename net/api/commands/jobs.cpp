@@ -81,7 +81,7 @@ std::size_t job::kept_bytes() const {
 json job::parsed_results(admin::number_range numbers) const {
   auto all = json::array();
   for (auto at = numbers.low; at <= numbers.high && at < results_.size(); ++at)
-    all.push_back(json::parse(results_[at]));
+    all.push_back(parse_json(results_[at]));
   return all;
 }
 

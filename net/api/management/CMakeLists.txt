@@ -1,2 +1,2 @@
-waybill_api_sources(management changes.cpp lists.cpp overview.cpp routes.cpp rows.cpp selection.cpp)
+target_sources(waybill_api PRIVATE changes.cpp lists.cpp overview.cpp routes.cpp rows.cpp selection.cpp)
 target_link_libraries(waybill_api PRIVATE waybill_amqp_rules)

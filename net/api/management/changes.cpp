@@ -1,8 +1,8 @@
 // Declares and deletes. The frontend checks grants and writes the access log, as for any call.
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/names.hpp"
 #include "net/admin/definitions/document.hpp"
 #include "net/api/management/rows.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/names.hpp"
 #include "storage/model/encodings.hpp"
 
 namespace waybill::api::management {

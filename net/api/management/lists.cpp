@@ -1,6 +1,6 @@
 // The lists. A path with a name answers with that one object.
-#include "actors/rules/amqp/names.hpp"
 #include "net/api/management/rows.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill::api::management {
 

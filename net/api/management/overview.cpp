@@ -1,6 +1,6 @@
 // What frameworks and probes ask before they start.
-#include "actors/rules/amqp/names.hpp"
 #include "net/api/management/rows.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill::api::management {
 

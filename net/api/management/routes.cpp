@@ -156,7 +156,7 @@ http::answer in_rabbitmq_form(http::answer made) {
     made.status = 401;
   else if (made.status == 409 || made.status == 422)
     made.status = 400;
-  const auto told = json::parse(made.body.view());
+  const auto told = parse_json(made.body.view());
   made.body = shared_bytes{
       json_line(json{{"error", error_word(made.status)}, {"reason", told.at("detail")}})};
   made.type = "application/json";

@@ -2,11 +2,11 @@
 // place would tell an autoscaler or a script that the queue is empty.
 #include "net/api/management/rows.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/policies.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/api/overview/rows.hpp"
 #include "net/frontend/request_dispatcher.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/policies.hpp"
 #include "storage/model/encodings.hpp"
 
 namespace waybill::api::management {

@@ -1,7 +1,7 @@
 // Filters, sorts and pages a list as RabbitMQ does. A dot in a column names a nested field.
 #include "net/api/management/selection.hpp"
 
-#include "actors/rules/amqp/name_pattern.hpp"
+#include "storage/amqp/name_pattern.hpp"
 
 #include <cctype>
 #include <charconv>

@@ -7,6 +7,7 @@
 #include "net/api/messages/outgoing.hpp"
 
 #include "net/api/answers/answers.hpp"
+#include "storage/model/request_names.hpp"
 
 namespace waybill::api {
 
@@ -120,9 +121,10 @@ edge_counters::answered_request confirms_of(const publish_summary& request,
 
 reply format_receipts(const publish_summary& request, const frontend::publish_report& report) {
   if (report.batches.empty())
-    throw problem{*report.error, json_of(problem_progress{"not-taken"})};
+    throw problem{*report.error, json_of(problem_progress{"not-taken"})}.with_effect(
+        request_effect::not_applied);
   std::vector<std::optional<std::string>> receipts(request.messages);
-  bool is_repeat = true, is_unknown = false;
+  bool is_repeat = true, is_unknown = false, is_confirmed_in_part = false;
   for (const auto& each : report.batches) {
     for (std::size_t at = 0; each.confirmed && at < each.positions.size(); ++at)
       receipts[each.positions[at]] = to_string(
@@ -131,10 +133,13 @@ reply format_receipts(const publish_summary& request, const frontend::publish_re
     is_repeat &= each.positions.empty() ||
                  (each.confirmed && each.confirmed->repeated && !each.may_be_stored);
     is_unknown |= !each.confirmed && each.may_be_stored;
+    is_confirmed_in_part |= each.confirmed && !each.positions.empty();
   }
   if (report.error)
     throw problem{*report.error, json_of(problem_progress{is_unknown ? "unknown" : "not-taken",
-                                                          std::move(receipts)})};
+                                                          std::move(receipts)})}
+        .with_effect(is_unknown || is_confirmed_in_part ? request_effect::unknown
+                                                        : request_effect::not_applied);
   published_messages answer{{}, is_repeat, request.note};
   answer.receipts.reserve(receipts.size());
   for (auto& each : receipts)

@@ -74,12 +74,12 @@ json properties_of(const json& schemas, const json& schema) {
 
 json answer_schema(const operation& row) {
   if (row.answer == "application/octet-stream")
-    return json::parse(R"({"type": "string", "format": "binary"})");
+    return parse_json(R"({"type": "string", "format": "binary"})");
   if (row.answers_with == operation::answer_kind::other)
     return with_field("type", row.answer == "application/json" ? "object" : "string");
   if (row.answers_with != operation::answer_kind::list)
     return reference_to(row.answer);
-  auto page = json::parse(R"({"type": "object", "additionalProperties": false,
+  auto page = parse_json(R"({"type": "object", "additionalProperties": false,
     "required": ["items", "next"], "properties": {"items": {"type": "array"}}})");
   page["properties"]["items"]["items"] = reference_to(row.answer);
   page["properties"]["next"] = reference_to("Next");
@@ -159,7 +159,7 @@ json schema_of(const argument& row, location in) {
   if (!row.choices.empty())
     schema["enum"] = row.choices;
   if (!row.default_value.empty())
-    schema["default"] = is_number ? json::parse(row.default_value) : json(row.default_value);
+    schema["default"] = is_number ? parse_json(row.default_value) : json(row.default_value);
   if (!row.is_list)
     return schema;
   auto list = with_field("type", "array");
@@ -261,7 +261,7 @@ json operation_json(const operation& row) {
   if (!row.body.empty())
     entry["requestBody"]["content"]["application/json"]["schema"] = body_schema(row.body);
   for (const auto& each : row.raw_bodies)
-    entry["requestBody"]["content"][each.media_type]["schema"] = json::parse(each.schema);
+    entry["requestBody"]["content"][each.media_type]["schema"] = parse_json(each.schema);
   if (row.needs_body)
     entry["requestBody"]["required"] = true;
   const bool is_job = row.answers_with == operation::answer_kind::job;
@@ -281,7 +281,7 @@ const std::vector<operation>& all_operations() {
 }
 
 json openapi_document() {
-  auto document = json::parse(document_head);
+  auto document = parse_json(document_head);
   for (const auto& row : all_operations()) {
     auto method = row.method;
     std::ranges::transform(method, method.begin(),

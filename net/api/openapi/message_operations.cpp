@@ -184,7 +184,7 @@ void add_transaction_operations(operation_table& table) {
 
 } // namespace
 
-json message_body_schemas() { return json::parse(body_schemas); }
+json message_body_schemas() { return parse_json(body_schemas); }
 
 void add_message_operations(operation_table& table) {
   add_session_operations(table);

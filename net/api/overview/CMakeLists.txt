@@ -1,1 +1,1 @@
-waybill_api_sources(overview endpoints.cpp glance.cpp listing.cpp lists.cpp rows.cpp clients.cpp time_series.cpp)
+target_sources(waybill_api PRIVATE endpoints.cpp glance.cpp listing.cpp lists.cpp rows.cpp clients.cpp time_series.cpp)

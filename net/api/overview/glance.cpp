@@ -1,10 +1,10 @@
 // Asks the frontend for the metrics, and checks what the request names.
 #include "net/api/overview/glance.hpp"
 
-#include "actors/rules/amqp/names.hpp"
 #include "config/placement.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/overview/rows.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill::api {
 

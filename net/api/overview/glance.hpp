@@ -1,5 +1,5 @@
 // One request's look at the figures of all nodes, through the caller's grants. The grants decide
-// as they do in net/frontend/needs.cpp.
+// as they do in the rows of actors/admin.
 #pragma once
 
 #include "actors/figures/cluster_picture.hpp"

@@ -1,8 +1,8 @@
 // Fills the rows of net/api/answers/overview.hpp from the picture.
 #include "net/api/overview/rows.hpp"
 
+#include "actors/admin/metric_views.hpp"
 #include "actors/rules/replication/can_stop.hpp"
-#include "net/frontend/metric_views.hpp"
 
 #include <cmath>
 #include <set>
@@ -24,7 +24,7 @@ group_backlog backlog_from(const pictured_group& group) {
 
 partition_info partition_from(const glance& by, const pictured_topic& topic,
                               const partition_view& view) {
-  auto info = frontend::to_model(view);
+  auto info = waybill::to_model(view);
   info.groups = static_cast<std::uint32_t>(std::ranges::count_if(
       view.groups, [&](const group_view& each) { return by.sees(topic, each.group); }));
   return info;
@@ -134,7 +134,7 @@ last_audit::last_audit(const disputes& standing, const pictured_topic& topic,
 }
 
 json topic_row(const glance& by, const pictured_topic& topic) {
-  auto info = frontend::to_model(*topic.topic);
+  auto info = waybill::to_model(*topic.topic);
   std::tie(info.queue, info.vhost) = by.queue_of(topic);
   for (const auto& each : topic.partitions)
     info.partitions.push_back(partition_from(by, topic, each.report->view));
@@ -204,7 +204,7 @@ json books_row(const disputes& standing, const pictured_topic& topic,
     row.checked = check->at;
     row.node = check->node;
     if (check->books)
-      row.books = frontend::to_model(*check->books);
+      row.books = waybill::to_model(*check->books);
     row.faults = row.books ? row.books->faults : std::vector{check->why_unread};
     row.groups = row.books ? row.books->groups : std::vector<group_books>{};
   }
@@ -213,7 +213,7 @@ json books_row(const disputes& standing, const pictured_topic& topic,
 }
 
 json alarm_row(const pictured_node& node, const alarm_report& alarm) {
-  return json_of(shown::alarm_row{{frontend::to_model(alarm), node.node.name}, node.late.is_stale});
+  return json_of(shown::alarm_row{{waybill::to_model(alarm), node.node.name}, node.late.is_stale});
 }
 
 json node_rows(const cluster_picture& picture) {
@@ -222,7 +222,7 @@ json node_rows(const cluster_picture& picture) {
   for (const auto& each : picture.nodes) {
     const auto& facts = each.news->facts;
     rows.push_back(json_of(shown::node_row{
-        .load = {frontend::to_model(each.node), each.leaders, each.replicas},
+        .load = {waybill::to_model(each.node), each.leaders, each.replicas},
         .version = facts.version,
         .http_address = facts.http_address,
         .disk = disk_of(facts.disk),

@@ -1,9 +1,9 @@
 // The seeds, written with the codec itself.
 #include "tests/amqp/fuzz/frame_trial.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/methods.hpp"
-#include "actors/rules/amqp/properties.hpp"
+#include "net/amqp/rules/methods.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/properties.hpp"
 
 #include <deque>
 

@@ -1,12 +1,12 @@
 // Reads frames as a connection does, and checks that what was read can be written again.
 #include "tests/amqp/fuzz/frame_trial.hpp"
 
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/deaths.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/methods.hpp"
-#include "actors/rules/amqp/properties.hpp"
-#include "actors/rules/amqp/streams.hpp"
+#include "net/amqp/rules/deaths.hpp"
+#include "net/amqp/rules/methods.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/properties.hpp"
+#include "storage/amqp/streams.hpp"
 
 namespace waybill::test {
 

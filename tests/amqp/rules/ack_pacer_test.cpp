@@ -1,5 +1,5 @@
 // Which acknowledgements wait for later ones.
-#include "actors/rules/amqp/ack_pacer.hpp"
+#include "net/amqp/rules/ack_pacer.hpp"
 
 #include <catch2/catch.hpp>
 

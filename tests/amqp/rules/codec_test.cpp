@@ -1,6 +1,6 @@
 // Frames, methods, tables and properties: the fuzzer's seeds, and all that is one byte away.
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/methods.hpp"
+#include "net/amqp/rules/methods.hpp"
+#include "storage/amqp/field_table.hpp"
 #include "tests/amqp/fuzz/frame_trial.hpp"
 
 #include <catch2/catch.hpp>

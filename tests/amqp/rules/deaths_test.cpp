@@ -1,6 +1,6 @@
 // A message between AMQP and its topic, and a dead letter on its way to an exchange.
-#include "actors/rules/amqp/deaths.hpp"
-#include "actors/rules/amqp/field_table.hpp"
+#include "net/amqp/rules/deaths.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,7 +1,7 @@
 // Headers that the node reads: each is taken as its sender means it, or refused.
-#include "actors/rules/amqp/envelope.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/names.hpp"
+#include "net/amqp/rules/envelope.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -1,5 +1,5 @@
 // Queues in memory: their turns and times, and the frames that reach them from other nodes.
-#include "actors/rules/amqp/memory_frames.hpp"
+#include "net/amqp/rules/memory_frames.hpp"
 #include "storage/model/records_codec.hpp"
 
 #include <catch2/catch.hpp>

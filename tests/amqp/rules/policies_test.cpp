@@ -1,7 +1,7 @@
 // The names of virtual hosts, their grants, and how policies meet arguments.
 #include "actors/rules/access/grants.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/topology.hpp"
+#include "net/amqp/rules/topology.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <catch2/catch.hpp>
 

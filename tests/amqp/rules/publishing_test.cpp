@@ -1,7 +1,7 @@
 // Confirms, and a lane against the broker's own rules for producers while answers get lost.
-#include "actors/rules/amqp/confirm_window.hpp"
 #include "actors/rules/delivery/producers.hpp"
 #include "actors/rules/delivery/publish_lane.hpp"
+#include "net/amqp/rules/confirm_window.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -52,7 +52,8 @@ public:
       return {ec::rejected, {}};
     const auto timed = check_batch(what.batch.view(), {UINT32_MAX, UINT32_MAX})->timed;
     if (timed > timed_room)
-      return {ec::overloaded, "q/0 holds 100 messages, and delivery.timed-max allows 100"};
+      return {ec::overloaded, "q/0 holds 100 messages, and delivery.timed-max allows 100",
+              request_effect::not_applied, failure_remedy::split};
     timed_room -= timed;
     for (const auto& each : messages)
       log.emplace_back(each.body);

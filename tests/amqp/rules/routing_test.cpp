@@ -1,7 +1,7 @@
 // Names, records, arguments, and where each type of exchange sends a message.
-#include "actors/rules/amqp/arguments.hpp"
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/topology.hpp"
+#include "net/amqp/rules/topology.hpp"
+#include "storage/amqp/arguments.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <catch2/catch.hpp>
 

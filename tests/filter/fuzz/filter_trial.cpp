@@ -1,9 +1,9 @@
 // Parses and evaluates, and compares the verdict with those of related filters.
 #include "tests/filter/fuzz/filter_trial.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
-#include "actors/rules/amqp/properties.hpp"
 #include "actors/rules/filter/expression.hpp"
+#include "storage/amqp/field_table.hpp"
+#include "storage/amqp/properties.hpp"
 #include "storage/model/text_encoding.hpp"
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // The seeds, written from a second description of each request's fields.
 #include "tests/kafka/fuzz/request_trial.hpp"
 
-#include "actors/rules/kafka/apis.hpp"
+#include "net/kafka/rules/apis.hpp"
 #include "storage/kafka/record_batch.hpp"
 
 #include <sstream>

@@ -1,11 +1,11 @@
 // Reads a request as a connection does, converts its records both ways, and writes its response.
 #include "tests/kafka/fuzz/request_trial.hpp"
 
-#include "actors/rules/kafka/admin_messages.hpp"
-#include "actors/rules/kafka/apis.hpp"
-#include "actors/rules/kafka/group_messages.hpp"
-#include "actors/rules/kafka/log_messages.hpp"
-#include "actors/rules/kafka/tool_messages.hpp"
+#include "net/kafka/rules/admin_messages.hpp"
+#include "net/kafka/rules/apis.hpp"
+#include "net/kafka/rules/group_messages.hpp"
+#include "net/kafka/rules/log_messages.hpp"
+#include "net/kafka/rules/tool_messages.hpp"
 #include "storage/kafka/crc32c.hpp"
 #include "storage/kafka/record_batch.hpp"
 

@@ -1,6 +1,6 @@
 // The table of brokers, and the settings of topics.
-#include "actors/rules/kafka/broker_table.hpp"
-#include "actors/rules/kafka/topic_configs.hpp"
+#include "net/kafka/rules/topic_configs.hpp"
+#include "storage/kafka/broker_table.hpp"
 
 #include <catch2/catch.hpp>
 

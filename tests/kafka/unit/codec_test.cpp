@@ -1,6 +1,6 @@
 // The codec on good and bad bytes. tests/kafka/protocol_test.py checks it against a client's.
-#include "actors/rules/kafka/apis.hpp"
-#include "actors/rules/kafka/log_messages.hpp"
+#include "net/kafka/rules/apis.hpp"
+#include "net/kafka/rules/log_messages.hpp"
 #include "tests/kafka/fuzz/request_trial.hpp"
 
 #include <catch2/catch.hpp>

@@ -1,5 +1,5 @@
 // The state machine of a Kafka group, in chosen histories and in random ones.
-#include "actors/rules/kafka/group_coordinator.hpp"
+#include "net/kafka/rules/group_coordinator.hpp"
 
 #include <catch2/catch.hpp>
 

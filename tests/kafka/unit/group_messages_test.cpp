@@ -1,5 +1,5 @@
 // Names and records of Kafka's groups, and the versions of their APIs that Debian's clients lack.
-#include "actors/rules/kafka/group_messages.hpp"
+#include "net/kafka/rules/group_messages.hpp"
 
 #include <catch2/catch.hpp>
 

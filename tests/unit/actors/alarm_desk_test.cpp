@@ -4,6 +4,7 @@
 
 #include "actors/limit_gauge.hpp"
 #include "actors/node/alarm_log.hpp"
+#include "actors/rules/alarms/alarm_book.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -190,8 +190,11 @@ private:
 // ---- The neighbours of a session ----------------------------------------------------------------
 
 /// A client's connection.
-struct recording_port final : client_port {
-  void answer(call_id call, client_answer what) override {
+struct recording_port final : session_port {
+  void opened(call_id call, caf::actor /*session*/, session_answer what) override {
+    respond(call, std::move(what));
+  }
+  void respond(call_id call, session_answer what) override {
     answered.push_back(call.value);
     answers.insert_or_assign(call.value, std::move(what));
   }
@@ -216,7 +219,7 @@ struct recording_port final : client_port {
   numbers answered;       ///< calls, in the order of their answers
   numbers delivered;      ///< offsets
   numbers without_leases; ///< partitions
-  std::map<std::uint64_t, client_answer> answers;
+  std::map<std::uint64_t, session_answer> answers;
 };
 
 /// The partition supervisor, as sessions see it.

@@ -1,5 +1,6 @@
 // The summaries of several nodes, merged: who leads, what is old, and who is missing.
 #include "actors/figures/summary_table.hpp"
+#include "actors/rules/alarms/alarm_book.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -167,7 +167,7 @@ TEST_CASE("a subscription waits a second for a silent leader, and its deliveries
   CHECK(s.port->answered.empty());
   CHECK(s.port->delivered.empty());
   s.pass(instant);
-  CHECK(s.port->answer_of<subscribed>(0).partitions == 2);
+  CHECK(s.port->answer_of<subscription_info>(0).partitions == 2);
   CHECK(s.port->delivered == numbers{1});
 }
 

@@ -68,6 +68,8 @@ template <class T>
 bool same(const T& a, const T& b) {
   if constexpr (std::is_empty_v<T>) {
     return true;
+  } else if constexpr (std::is_same_v<T, failure>) {
+    return a.code == b.code && a.detail == b.detail && a.effect == b.effect && a.remedy == b.remedy;
   } else if constexpr (plain_struct<T>) {
     return [&]<std::size_t... I>(std::index_sequence<I...>) {
       const auto left = tie_members<member_count<T>>(a), right = tie_members<member_count<T>>(b);
@@ -97,6 +99,8 @@ public:
   void fill(T& x) {
     if constexpr (std::is_empty_v<T>)
       return;
+    else if constexpr (std::is_same_v<T, failure>)
+      fill_failure(x);
     else if constexpr (plain_struct<T>)
       fill_struct(x);
     else if constexpr (std::is_same_v<T, bool>)
@@ -116,6 +120,11 @@ public:
   }
 
 private:
+  /// Neither its effect nor its remedy is the default of its code.
+  void fill_failure(failure& x) {
+    x = {ec::not_leader, {}, request_effect::not_applied, failure_remedy::wait};
+    fill(x.detail);
+  }
   template <class T>
   void fill_struct(T& x) {
     const T plain{};

@@ -25,6 +25,14 @@ TEST_CASE("a failure comes back from CAF's error as it was") {
   CHECK(back.detail == "no room");
 }
 
+TEST_CASE("an effect and a remedy that are not the defaults come back from CAF's error") {
+  const auto back = to_failure(
+      to_error({ec::disk_full, "no room", request_effect::unknown, failure_remedy::wait}));
+  CHECK(back.detail == "no room");
+  CHECK(back.effect == request_effect::unknown);
+  CHECK(back.remedy == failure_remedy::wait);
+}
+
 TEST_CASE("each element of a message with one of our types can be read, copied and changed") {
   static_assert(caf::detail::waybill_element<std::vector<message_offset>>);
   static_assert(!caf::detail::waybill_element<std::string>);

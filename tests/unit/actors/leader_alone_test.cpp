@@ -322,7 +322,7 @@ TEST_CASE("a leader that stops refuses new batches in words that show it, and co
   s.send(s.leader, atom::stop_v);
   s.publish();
   REQUIRE(s.sessions.verdicts.size() == 1);
-  CHECK(is_leader_refusal(s.sessions.verdicts[0]));
+  CHECK(s.sessions.verdicts[0].effect == request_effect::not_applied);
   s.release(s.writer);
   CHECK(s.sessions.heard.back() == "receipt");
 }

@@ -120,7 +120,7 @@ TEST_CASE("a producer opens without a silent partition after three seconds, and 
   s.pass(std::chrono::seconds{3} - instant);
   CHECK(s.port->answered.empty());
   s.pass(instant);
-  const auto opened = s.port->answer_of<opened_producer>(0);
+  const auto opened = s.port->answer_of<producer_info>(0);
   CHECK(opened.partitions.at(0).why.code == ec::none);
   CHECK(opened.partitions.at(1).why.code == ec::not_leader);
   s.release(s.second);

@@ -3,6 +3,7 @@
 
 #include "actors/node/alarm_desk.hpp"
 #include "actors/node/storage_writer.hpp"
+#include "actors/rules/alarms/alarm_book.hpp"
 #include "actors/rules/books/damage.hpp"
 #include "tests/support/fault_env.hpp"
 #include "tests/unit/actors/named_system.hpp"

@@ -41,7 +41,7 @@ TEST_CASE("all that a choice says must be true", "[dlq]") {
 
 TEST_CASE("a filter chooses only the dead letters that it matches", "[dlq]") {
   letter_choice c;
-  c.filter = *filter_expression::parse("n > 5");
+  c.filter = admin::parse_letter_filter("n > 5");
   CHECK(c.is_set());
   CHECK(c.wants_bodies());
   CHECK(chooses(c));

@@ -1,10 +1,10 @@
 // The client's steps of `finalize`: its target, whichever release lists the nodes, and its audit.
 #include "net/admin/upgrading.hpp"
 
-#include "actors/rules/amqp/field_table.hpp"
 #include "net/client/client.hpp"
 #include "net/model/amqp_definitions.hpp"
 #include "net/model/calls.hpp"
+#include "storage/amqp/field_table.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -207,6 +207,27 @@ TEST_CASE("after a batch that was given up but taken, the next one is taken too,
   CHECK(depot.log("orders", 0) == std::vector<std::string>{"unknown", "next"});
 }
 
+TEST_CASE("a send is not applied only if every attempt at it was refused", "[producer][trouble]") {
+  const auto first = GENERATE(kind::refuse, kind::silent_after);
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  depot.at_publish({{.what = first, .code = ec::overloaded, .retry = true},
+                    {.what = kind::refuse, .code = ec::rejected}});
+  client c{depot.address(), quick()};
+  auto options = patient();
+  if (first == kind::silent_after)
+    options.retry.attempt_timeout = 100ms;
+  auto p = c.producer("orders", options);
+  try {
+    p.send("x");
+    FAIL("the send was confirmed");
+  } catch (const unconfirmed_error& e) {
+    CHECK(e.code() == ec::rejected);
+    CHECK(e.remedy() == failure_remedy::give_up);
+    CHECK((e.effect() == request_effect::not_applied) == (first == kind::refuse));
+    CHECK(depot.log("orders", 0).empty() == (first == kind::refuse));
+  }
+}
+
 TEST_CASE("an answer after the time-out of its attempt still counts", "[producer][trouble]") {
   fake_depot depot{{.topics = {{"orders", 1}}}};
   std::atomic<int> sends{0};

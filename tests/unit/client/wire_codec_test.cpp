@@ -249,4 +249,18 @@ TEST_CASE("a refusal, or an outcome of a newer node, is never taken for success"
   CHECK(read.value.error().code == ec::internal);
 }
 
+TEST_CASE("an error has its effect and remedy on the wire, unless an older node sends it") {
+  generated<wire::Error> error;
+  wire::write_error(error.root(),
+                    {ec::stopping, "stop", request_effect::not_applied, failure_remedy::split});
+  CHECK(error.root().getEffect() == wire::Effect::NOT_APPLIED);
+  CHECK(error.root().getRemedy() == wire::Remedy::SPLIT);
+  CHECK(wire::read_error(error.root()).effect == request_effect::not_applied);
+  CHECK(wire::read_error(error.root()).remedy == failure_remedy::split);
+  error.root().setEffect(wire::Effect::UNSTATED);
+  error.root().setRemedy(wire::Remedy::UNSTATED);
+  CHECK(wire::read_error(error.root()).effect == request_effect::unknown);
+  CHECK(wire::read_error(error.root()).remedy == failure_remedy::find_leader);
+}
+
 } // namespace waybill::model

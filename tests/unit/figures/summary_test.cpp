@@ -1,5 +1,6 @@
 // A node's summary, its series and trends, and its dead letters counted by reason.
 #include "actors/figures/client_lists.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/figures/letter_count.hpp"
 #include "actors/figures/node_history.hpp"
 #include "actors/figures/node_trends.hpp"

@@ -2,6 +2,7 @@
 // `--rng-seed N` begins with that seed.
 #include "actors/rules/delivery/dispatch.hpp"
 #include "delivery_history.hpp"
+#include "tests/support/histories.hpp"
 
 namespace waybill::bench {
 
@@ -495,34 +496,34 @@ TEST_CASE("the rules of delivery do what the plain reference does, whatever happ
           "[delivery][model]") {
   const std::uint64_t seed = Catch::rngSeed();
   sightings seen;
-  for (std::uint64_t i = 0; i < 400; ++i) {
+  for (std::uint64_t i = 0; i < test::histories(400); ++i) {
     INFO("seed " << seed + i);
     history{seed + i, seen}.run(1'000);
   }
   CAPTURE(seed);
-  CHECK(seen.first > 10'000);
-  CHECK(seen.again > 1'000);
-  CHECK(seen.acked > 5'000);
-  CHECK(seen.dead > 500);
-  CHECK(seen.redriven > 50);
-  CHECK(seen.for_others > 50);
-  CHECK(seen.leaders > 500);
-  CHECK(seen.held_back > 500);
-  CHECK(seen.removed > 50);
-  CHECK(seen.taken_over > 50);
-  CHECK(seen.waited > 500);
-  CHECK(seen.expired > 500);
-  CHECK(seen.overdue > 50);
-  CHECK(seen.in_order > 5'000);
-  CHECK(seen.silent > 500);
-  CHECK(seen.passed_over > 50);
-  CHECK(seen.transferred > 50);
-  CHECK(seen.in_doubt > 10);
-  CHECK(seen.skipped > 500);
-  CHECK(seen.reopened > 500);
-  CHECK(seen.kept_back > 500);
-  CHECK(seen.dropped > 500);
-  CHECK(seen.purged > 500);
+  CHECK(seen.first > test::histories(10'000));
+  CHECK(seen.again > test::histories(1'000));
+  CHECK(seen.acked > test::histories(5'000));
+  CHECK(seen.dead > test::histories(500));
+  CHECK(seen.redriven > test::histories(50));
+  CHECK(seen.for_others > test::histories(50));
+  CHECK(seen.leaders > test::histories(500));
+  CHECK(seen.held_back > test::histories(500));
+  CHECK(seen.removed > test::histories(50));
+  CHECK(seen.taken_over > test::histories(50));
+  CHECK(seen.waited > test::histories(500));
+  CHECK(seen.expired > test::histories(500));
+  CHECK(seen.overdue > test::histories(50));
+  CHECK(seen.in_order > test::histories(5'000));
+  CHECK(seen.silent > test::histories(500));
+  CHECK(seen.passed_over > test::histories(50));
+  CHECK(seen.transferred > test::histories(50));
+  CHECK(seen.in_doubt > test::histories(10));
+  CHECK(seen.skipped > test::histories(500));
+  CHECK(seen.reopened > test::histories(500));
+  CHECK(seen.kept_back > test::histories(500));
+  CHECK(seen.dropped > test::histories(500));
+  CHECK(seen.purged > test::histories(500));
 }
 
 } // namespace waybill::bench

@@ -6,6 +6,7 @@
 #include "actors/rules/delivery/transfers.hpp"
 #include "delivery_bench.hpp"
 #include "producers_scene.hpp"
+#include "tests/support/histories.hpp"
 
 #include <deque>
 #include <map>
@@ -345,18 +346,18 @@ TEST_CASE(
     "[transfers][model]") {
   const std::uint64_t seed = Catch::rngSeed();
   sightings seen;
-  for (std::uint64_t i = 0; i < 3'000; ++i) {
+  for (std::uint64_t i = 0; i < test::histories(3'000); ++i) {
     INFO("seed " << seed + i);
     transfers_history{seed + i, seen}.run(250);
   }
   CAPTURE(seed);
-  CHECK(seen.done > 3'000);
-  CHECK(seen.abandoned > 100);
-  CHECK(seen.doubted > 100);
-  CHECK(seen.doubted_there > 50);
-  CHECK(seen.repeated > 1'000);
-  CHECK(seen.leaders > 3'000);
-  CHECK(seen.forgotten > 3'000);
+  CHECK(seen.done > test::histories(3'000));
+  CHECK(seen.abandoned > test::histories(100));
+  CHECK(seen.doubted > test::histories(100));
+  CHECK(seen.doubted_there > test::histories(50));
+  CHECK(seen.repeated > test::histories(1'000));
+  CHECK(seen.leaders > test::histories(3'000));
+  CHECK(seen.forgotten > test::histories(3'000));
 }
 
 } // namespace waybill::bench

@@ -1,5 +1,6 @@
 // The rules of the journal's end, over bytes in memory.
 #include "storage/segments/segment_scan.hpp"
+#include "tests/support/histories.hpp"
 #include "tests/unit/storage/raw_database.hpp"
 #include "tests/unit/storage/store_fixture.hpp"
 
@@ -184,8 +185,8 @@ TEST_CASE("a body that holds a copy of its own segment is a body", "[segments]")
 }
 
 TEST_CASE("a torn write is never called damage, and takes no confirmed frame", "[segments]") {
-  std::map<bool, int> kept;
-  for (std::uint64_t seed = 0; seed < 3'000; ++seed) {
+  std::map<bool, std::uint64_t> kept;
+  for (std::uint64_t seed = 0; seed < test::histories(3'000); ++seed) {
     CAPTURE(seed);
     random_segment s{seed};
     const auto found = s.image.scan(s.ends[s.random() % s.ends.size()]);
@@ -195,13 +196,13 @@ TEST_CASE("a torn write is never called damage, and takes no confirmed frame", "
     REQUIRE(found.entries.size() == (is_kept ? s.log.all().size() : s.confirmed));
     ++kept[is_kept];
   }
-  CHECK(kept[true] > 300);
-  CHECK(kept[false] > 300);
+  CHECK(kept[true] > test::histories(300));
+  CHECK(kept[false] > test::histories(300));
 }
 
 TEST_CASE("damage is found wherever the mark or a later frame tells of it", "[segments]") {
-  int by_later_frame = 0;
-  for (std::uint64_t seed = 0; seed < 3'000; ++seed) {
+  std::uint64_t by_later_frame = 0;
+  for (std::uint64_t seed = 0; seed < test::histories(3'000); ++seed) {
     CAPTURE(seed);
     random_segment s{seed};
     if (s.confirmed == 0)
@@ -217,7 +218,7 @@ TEST_CASE("damage is found wherever the mark or a later frame tells of it", "[se
     REQUIRE(s.image.scan(0).is_damaged);
     ++by_later_frame;
   }
-  CHECK(by_later_frame > 1'000);
+  CHECK(by_later_frame > test::histories(1'000));
 }
 
 } // namespace waybill

@@ -1,0 +1,100 @@
+// Finds the leader of each call, and answers the call once.
+#include "actors/admin/transaction_calls.hpp"
+
+#include "actors/partition/actor_hosts.hpp"
+
+namespace waybill {
+
+namespace {
+
+/// @returns whether the call was refused
+bool refuse_early_transaction(const admin_exchange& exchange) {
+  if (exchange.node().has_version(cluster_version_0_2))
+    return false;
+  exchange.refuse(needs_version(cluster_version_0_2, "a transactional message"));
+  return true;
+}
+
+/// Whose transactions the caller may list and decide; empty: everybody's.
+std::string transaction_owner(const admin_caller& caller, const std::string& topic) {
+  return caller.may({need::kind::manage, topic}) ? std::string{} : caller.login;
+}
+
+void serve(const model::list_undecided_request& request,
+           const admin_reply<model::undecided_messages>& reply) {
+  if (refuse_early_transaction(reply))
+    return;
+  const undecided_request query{transaction_owner(reply.caller(), request.topic), request.group,
+                                request.older, request.from, request.most};
+  reply.with_leader(request.topic, request.partition,
+                    [query, reply](const partition_leader_actor& leader) {
+                      reply.relay<undecided_list>(reply.request(leader, atom::list_v, query));
+                    });
+}
+
+call_terms terms(const model::decide_request& request, const admin_caller& /*caller*/) {
+  if (request.decisions.size() > decisions_per_request_max)
+    return {.refusal = too_many("decisions", decisions_per_request_max)};
+  return {.needs = {{need::kind::publish, request.topic}},
+          .use = logged_use::decide,
+          .inline_bytes = std::span{request.decisions}.size_bytes()};
+}
+
+void serve(const model::decide_request& request, const admin_reply<model::decide_answer>& reply) {
+  if (!refuse_early_transaction(reply))
+    reply.session().transactions->decide(request, reply);
+}
+
+} // namespace
+
+std::span<const call_row> transaction_rows() {
+  static constexpr std::array rows{
+      row<model::decide_request, terms, serve>,
+      row<model::list_undecided_request, on_topic<need::kind::publish>, serve>,
+  };
+  return rows;
+}
+
+void transaction_calls::decide(const model::decide_request& request,
+                               const admin_reply<model::decide_answer>& reply) {
+  if (const auto topic = topics_.find(request.topic); topic != topics_.end())
+    if (const auto found = topic->second.leaders.find(request.partition);
+        found != topic->second.leaders.end())
+      return send(found->second, request, reply);
+  reply.with_leader(request.topic, request.partition,
+                    [this, &request, reply](const partition_leader_actor& leader) {
+                      auto& topic = topics_[request.topic];
+                      if (std::exchange(topic.leaders[request.partition], leader) != leader)
+                        topic.watch.add(*session_.self, request.partition, leader);
+                      send(leader, request, reply);
+                    });
+}
+
+void transaction_calls::send(const partition_leader_actor& leader,
+                             const model::decide_request& request,
+                             const admin_reply<model::decide_answer>& reply) {
+  decide_request decisions{transaction_owner(reply.caller(), request.topic)};
+  decisions.decisions.reserve(request.decisions.size());
+  for (const auto& each : request.decisions)
+    decisions.decisions.push_back({each.offset, each.entry, each.commit});
+  session_.awaited.emplace_hint(session_.awaited.end(), reply.call(), leader.address());
+  when_answered<decide_result>(
+      session_.self->request(leader, session_.timeout(), atom::decide_v, std::move(decisions)),
+      [this, reply, asked = leader.address()](const result<decide_result>& outcome) {
+        if (outcome)
+          return reply.send(to_model(*outcome));
+        if (is_of_one_partition(outcome.error()))
+          forget(asked);
+        reply.fail(outcome.error());
+      });
+}
+
+void transaction_calls::forget(const caf::actor_addr& leader) {
+  for (auto topic = topics_.begin(); topic != topics_.end();) {
+    auto& leaders = topic->second.leaders;
+    std::erase_if(leaders, [&](const auto& each) { return each.second.address() == leader; });
+    topic = leaders.empty() ? topics_.erase(topic) : std::next(topic);
+  }
+}
+
+} // namespace waybill

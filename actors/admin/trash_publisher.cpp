@@ -1,0 +1,165 @@
+// Reads the page, sends its batches one after the other, and releases those that were confirmed.
+#include "actors/admin/trash_publisher.hpp"
+
+#include "actors/partition/actor_hosts.hpp"
+#include "actors/rules/delivery/redriven_batch.hpp"
+#include "actors/rules/delivery/transfers.hpp"
+#include "storage/model/request_names.hpp"
+
+#include <deque>
+#include <map>
+
+namespace waybill {
+
+class trash_publisher_state {
+public:
+  static inline const char* name = "trash-publisher";
+
+  trash_publisher_state(courier_actor::pointer self, trash_publisher_args args)
+      : self_{self}, args_{std::move(args)} {}
+
+  courier_actor::behavior_type start() {
+    self_->set_down_handler([this](const caf::down_msg&) {
+      release(failure{ec::not_leader, "the leader of a partition of \"" + args_.target.name +
+                                          "\" has stopped; try again"});
+    });
+    self_->delayed_send(self_, timeout(), atom::tick_v);
+    ask({.what = trash_request::kind::read,
+         .offsets = {args_.request.from, message_offset{UINT64_MAX}}},
+        [this](const trash_result& page) { take(page); });
+    return {
+        [this](atom::published, const publish_outcomes& outcomes) { published(outcomes.front()); },
+        [this](atom::tick) {
+          release(
+              failure{ec::timed_out, "topic \"" + args_.target.name +
+                                         "\" has not confirmed the messages in time; try again"});
+        },
+    };
+  }
+
+private:
+  struct batch {
+    std::uint32_t partition = 0;
+    std::vector<dead_letter> messages{};
+    std::size_t bytes = 0;
+  };
+
+  [[nodiscard]] milliseconds timeout() const { return args_.node->bounds.storage.request_timeout; }
+
+  void ask(trash_request request, const std::function<void(const trash_result&)>& then) {
+    request.group = args_.item.group;
+    request.item = args_.item.id;
+    request.user = args_.user;
+    when_answered<trash_result>(
+        self_->request(args_.source.leader, timeout(), atom::trash_v, request),
+        [this, then](const result<trash_result>& response) {
+          if (response)
+            then(*response);
+          else
+            end(response.error());
+        });
+  }
+
+  void take(const trash_result& page) {
+    if (page.messages.empty() && page.remaining == 0 && args_.request.from == message_offset{})
+      return end(nothing_to_restore());
+    done_ = {{.topic = args_.request.how.to, .may_repeat = !args_.item.is_exact},
+             page.remaining > 0,
+             page.next};
+    const auto& most = args_.node->bounds.net;
+    std::map<std::uint32_t, batch*> open;
+    for (const auto& each : page.messages) {
+      const auto message = read_message(each.message);
+      const auto number = transfer_partition(
+          message ? message->key : std::string_view{}, args_.source.partition.number,
+          static_cast<std::uint32_t>(args_.target.partitions.size()),
+          args_.target.kafka.partitioner);
+      const auto bytes = each.message.size() + redrive_headers_bytes_max;
+      auto*& into = open[number];
+      if (!into || into->bytes + bytes > most.batch_bytes_max ||
+          into->messages.size() >= most.batch_messages_max)
+        into = &batches_.emplace_back(batch{number});
+      into->messages.push_back(each);
+      into->bytes += bytes;
+    }
+    send_next();
+  }
+
+  void send_next() {
+    if (is_releasing_)
+      return;
+    if (batches_.empty())
+      return release({});
+    const auto& next = batches_.front();
+    const auto& place = args_.target.partitions[next.partition];
+    const auto& from = args_.source.partition;
+    const auto bytes = redriven_batch(args_.request.topic, from.number, next.messages, from.topic);
+    if (!bytes || !place.leader)
+      return release(bytes ? place.why : bytes.error());
+    const std::string producer{request_producer};
+    target_ = place.leader;
+    self_->monitor(target_);
+    self_->send(target_, atom::publish_v, caf::actor_cast<publisher_actor>(self_),
+                publish_request{.producer = producer,
+                                .opened = {},
+                                .number = {},
+                                .previous = {},
+                                .hash = hash_of(*bytes),
+                                .messages = static_cast<std::uint32_t>(next.messages.size()),
+                                .body = encode_publish_body({producer, {}, {}, {}, *bytes})});
+  }
+
+  void published(const publish_outcome& outcome) {
+    self_->demonitor(target_.address());
+    if (outcome.why.code != ec::none)
+      return release(outcome.why);
+    for (const auto& each : batches_.front().messages)
+      confirmed_.push_back(each.offset);
+    batches_.pop_front();
+    send_next();
+  }
+
+  void release(const std::optional<failure>& why) {
+    if (std::exchange(is_releasing_, true))
+      return;
+    done_.done.messages = confirmed_.size();
+    session_answer outcome = admin_answer{model::erased_answer<model::restore_item_request>(done_)};
+    if (why)
+      outcome = *why;
+    if (confirmed_.empty())
+      return end(outcome);
+    std::ranges::sort(confirmed_);
+    ask({.what = trash_request::kind::release,
+         .offsets = {confirmed_.front(), message_offset{confirmed_.back().value + 1}},
+         .published = confirmed_},
+        [this, outcome](const trash_result&) { end(outcome); });
+  }
+
+  void end(const session_answer& outcome) {
+    const auto* const why = std::get_if<failure>(&outcome);
+    args_.port->respond(args_.call, why != nullptr && target_ ? perhaps_applied(*why) : outcome);
+    if (target_)
+      self_->demonitor(target_.address());
+    self_->quit();
+  }
+
+  courier_actor::pointer self_;
+  const trash_publisher_args args_;
+  std::deque<batch> batches_; ///< the first is under way
+  std::vector<message_offset> confirmed_;
+  partition_leader_actor target_;
+  model::restore_step done_;
+  bool is_releasing_ = false;
+};
+
+static courier_actor::behavior_type
+trash_publisher(courier_actor::stateful_pointer<state_holder<trash_publisher_state>> self,
+                trash_publisher_args args) {
+  return self->state.held.emplace(self, std::move(args)).start();
+}
+
+void publish_from_trash(caf::actor_system& system, trash_publisher_args args) {
+  system.spawn(trash_publisher, std::move(args));
+}
+
+} // namespace waybill

@@ -1,0 +1,10 @@
+// Only for the precompiled headers. In C++20 every unit would compile the members of these again.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#ifndef __clang__ // it leaves out the constexpr members of an explicit instantiation
+extern template class std::basic_string<char>;
+extern template class std::vector<std::string>;
+#endif

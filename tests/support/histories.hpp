@@ -1,0 +1,20 @@
+// How many of its repetitions a random test runs. `./check --long histories` runs all of them.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+
+namespace waybill::test {
+
+/// WAYBILL_HISTORIES_PERCENT of `all`, and at least one. A count that a test expects to see in its
+/// histories is scaled in the same way.
+[[nodiscard]] inline std::uint64_t histories(std::uint64_t all) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no test that asks changes the environment
+  const char* percent = std::getenv("WAYBILL_HISTORIES_PERCENT");
+  return percent != nullptr
+             ? std::max<std::uint64_t>(all * std::strtoull(percent, nullptr, 10) / 100, 1)
+             : all;
+}
+
+} // namespace waybill::test
