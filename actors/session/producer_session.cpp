@@ -1,7 +1,6 @@
 // The producer session: opening, checking batches, interceptors, leaders that end, and closing.
 #include "actors/session/producer_session.hpp"
 
-#include "actors/figures/figures_board.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/serving/opening_wait.hpp"
 #include "actors/session/interceptor_failures.hpp"

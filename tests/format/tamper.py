@@ -9,6 +9,8 @@ One entry with messages of a partition, neither the first nor the last of its ge
   swap     it has changed places with the next one
   twice    it stands in the next one's place as well
   last     a further frame holds a cut, which makes it the last of its log
+A generation amid a partition's log:
+  drop     its folder is gone; the partition's last entry in it is printed, which may have no messages
 The generation's files:
   cut      the second half of its frames is gone, from amid one of them
   forget   the same, and SYNCED is set back: a disk that never kept them
@@ -22,6 +24,7 @@ import argparse
 import contextlib
 import json
 import os
+import shutil
 import struct
 import sys
 from collections.abc import Callable
@@ -120,6 +123,15 @@ def spoil_entry(segments: list[Segment], partition: Partition, how: str, is_seal
     return {"sequence": e.sequence, "index": e.index, "first_offset": e.first_offset, "messages": e.messages}
 
 
+def drop_generation(segments: list[Segment], partition: Partition) -> Told:
+    records = [each for segment in segments for frame in segment.frames() for each in frame.records() if not each.is_cut()]
+    entries = [entry for each in records if (entry := read_entry(*each)).partition == partition]
+    if not entries or entries[0].index == 1:
+        return None
+    shutil.rmtree(segments[0].path.parents[1])
+    return {"first_offset": entries[-1].first_offset, "messages": entries[-1].messages}
+
+
 def spoil_files(segments: list[Segment], synced: Path, how: str) -> Told:
     frames = [(segment, frame) for segment in segments for frame in segment.frames() if frame.size > 0]
     if len(frames) < 2 or how == "exchange" and len(segments) < 2:
@@ -158,17 +170,19 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("directory", type=Path, help="a node's data directory")
     parser.add_argument("--from", dest="kind", required=True, choices=("sealed", "active"), help="which generation")
-    parser.add_argument("--how", choices=OF_AN_ENTRY + OF_FILES, default="take", help="what is done; default: take")
+    parser.add_argument("--how", choices=(*OF_AN_ENTRY, "drop", *OF_FILES), default="take", help="what is done; default: take")
     parser.add_argument("--topic", type=int, help="the id of the entry's topic, in decimal")
     parser.add_argument("--partition", type=int, default=0, help="the number of the entry's partition; default: 0")
     o = parser.parse_args()
-    if o.how in OF_AN_ENTRY and o.topic is None:
+    if o.how not in OF_FILES and o.topic is None:
         parser.error(f"--how {o.how} needs --topic")
     journal, is_sealed = o.directory / "journal", o.kind == "sealed"
 
     def spoil(segments: list[Segment]) -> Told:
         if o.how in OF_FILES:
             return spoil_files(segments, journal / "SYNCED", o.how)
+        if o.how == "drop":
+            return drop_generation(segments, (o.topic, o.partition))
         return spoil_entry(segments, (o.topic, o.partition), o.how, is_sealed)
     if spoil_first(journal, is_sealed, spoil):
         return 0

@@ -56,7 +56,8 @@ class Project:
         run("cmake", "-G", "Ninja", "-S", directory, "-B", self.build, *flags)
 
     def make(self, target: str) -> None:
-        run("ninja", "-C", self.build, target,
+        # It compiles the whole client library, at a low priority and beside other tests.
+        run("ninja", "-C", self.build, target, timeout=800,
             env=dict(os.environ, CCACHE_BASEDIR=str(self.directory), CCACHE_NOHASHDIR="1"))
 
 

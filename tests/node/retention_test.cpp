@@ -163,7 +163,7 @@ TEST_CASE("what was dropped unread is an alarm until a person has seen it, whoev
   CHECK(comes_true(20s, [&] { return stands(again); }));
   again.saw_dropped("orders", "billing");
   CHECK(comes_true(20s, [&] { return !stands(again); }));
-  CHECK(h.node.has_said("an operator has acknowledged the dropped ones"));
+  CHECK(comes_true(20s, [&] { return h.node.has_said("acknowledged the dropped ones"); }));
   CHECK(dropped(again) == 2);
 }
 

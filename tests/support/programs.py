@@ -31,7 +31,7 @@ def in_one_line(text: str) -> str:
 def try_run(*words: object, **options: Any) -> tuple[int, str]:
     """@returns the exit status, and all that it said"""
     done = subprocess.run(list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          timeout=300, **options)
+                          **{"timeout": 300, **options})
     return done.returncode, done.stdout
 
 

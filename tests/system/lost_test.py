@@ -118,8 +118,9 @@ def the_only_copy_is_damaged(binaries, work):
         place, found = is_told(cli, node, work, receipts)
         must("of an entry that is in no table the place is told", place == taken and not found, (place, taken, found))
         begin_again(work)
-        shutil.rmtree(programs.generations(work / "data")[1])
-        place, _ = is_told(cli, node, work, receipts, {"lost", "unknown"})
+        last = programs.tamper(work / "data", "sealed", "drop", "--topic", topic)
+        # Only the hash of its last entry is known, from the next one. That entry need not have messages.
+        place, _ = is_told(cli, node, work, receipts, last["messages"])
         must("a generation has several entries", place[1] - place[0] > 200, place)
         begin_again(work)
         (work / "data" / "lost-receipts").mkdir()
@@ -134,9 +135,9 @@ def begin_again(work):
     shutil.copytree(work / "whole", work / "data")
 
 
-def is_told(cli, node, work, all_receipts, expected=frozenset({"lost"})):
-    """`expected`: verdicts of those that are missing. @returns the first and the last offset of these, as the audit says;
-    and the receipts that are listed"""
+def is_told(cli, node, work, all_receipts, known=None):
+    """`known`: how many of the last missing messages can be proved to have been there; None: all.
+    @returns the first and the last missing offset, as the audit says; and the receipts that are listed"""
     node.start()
     cli.try_call("--timeout", "5s", "consume", "hurt", "--group", "reader", "--idle-exit", "2")  # what is sealed is read
 
@@ -147,8 +148,10 @@ def is_told(cli, node, work, all_receipts, expected=frozenset({"lost"})):
     found = until("the audit names them", told)
     place = int(found[1]), int(found[2] or found[1])
     verdicts = verdicts_of(cli, work, all_receipts)
+    missing = place[1] + 1 - place[0]
+    expected = ["lost"] * missing if known is None else ["unknown"] * (missing - known) + ["lost"] * known
     must("each receipt is judged by what can be read",
-         len(verdicts) == len(all_receipts) and set(verdicts[place[0]:place[1] + 1]) == expected and
+         len(verdicts) == len(all_receipts) and verdicts[place[0]:place[1] + 1] == expected and
          set(verdicts[:place[0]] + verdicts[place[1] + 1:]) == {"in-log"}, (place, verdicts))
     receipts, notes = listed(work / "data", "hurt-0.missing")
     must("the list has receipts or a note", receipts or f"hurt/0: of offsets {place[0]}" in notes[0], (receipts, notes))

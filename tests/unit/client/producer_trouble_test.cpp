@@ -211,7 +211,7 @@ TEST_CASE("a send is not applied only if every attempt at it was refused", "[pro
   const auto first = GENERATE(kind::refuse, kind::silent_after);
   fake_depot depot{{.topics = {{"orders", 1}}}};
   depot.at_publish({{.what = first, .code = ec::overloaded, .retry = true},
-                    {.what = kind::refuse, .code = ec::rejected}});
+                    {.what = kind::refuse, .code = ec::rejected, .retry = false}});
   client c{depot.address(), quick()};
   auto options = patient();
   if (first == kind::silent_after)
