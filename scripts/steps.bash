@@ -34,18 +34,23 @@ step() {
   echo "   done in $((SECONDS - started)) s"
 }
 
-# Shows the last line of LOG while PID runs: at once on a terminal, each minute elsewhere.
+last_line() {
+  tail -n 1 "$1" | tr -d '\r'
+}
+
+# Shows the progress while PID runs: at once on a terminal, each minute elsewhere. It is the last line
+# of LOG, or what the function that `step_progress` names prints for LOG and the seconds so far.
 follow() {
   local pid=$1 log=$2 started=$3 told=$SECONDS width last
   while kill -0 "$pid" 2> /dev/null; do
     sleep 0.5
     if $on_terminal; then
       width=$(tput cols 2> /dev/null || echo 80)
-      last=$(tail -n 1 "$log" | tr -d '\r')
+      last=$("${step_progress:-last_line}" "$log" $((SECONDS - started)))
       printf '\r\033[K   %s' "${last:0:width-4}"
     elif ((SECONDS - told >= 60)); then
       told=$SECONDS
-      last=$(tail -n 1 "$log")
+      last=$("${step_progress:-last_line}" "$log" $((SECONDS - started)))
       printf '   %d s: %s\n' $((SECONDS - started)) "${last:0:160}"
     fi
   done
