@@ -1,6 +1,6 @@
 # From version 16 on, clang rejects two comparisons in a header of Cap'n Proto 0.9. Its other headers
 # include that one by a relative name, so only an overlay of the file system can replace it.
-# scripts/lint.py passes the same overlay to clang-tidy.
+# scripts/tidy.py passes the same overlay to clang-tidy.
 find_file(WAYBILL_CAPNP_BLOB capnp/blob.h HINTS ${CAPNP_INCLUDE_DIRECTORY} REQUIRED)
 file(READ ${WAYBILL_CAPNP_BLOB} header)
 string(REGEX REPLACE "return a ([=!]=) b\\.asString\\(\\)" "return b.asString() \\1 a" header "${header}")

@@ -30,5 +30,7 @@ waybill_label(awaits LABELS architecture)
 waybill_program_test(version_gates LABELS architecture
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/version_gates.py ${PROJECT_SOURCE_DIR})
 
-waybill_program_test(lint_self_test
-  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py LABELS architecture)
+waybill_program_test(tidy_self_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/tidy_test.py LABELS architecture)
+waybill_program_test(time_left_test
+  COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/time_left_test.py LABELS architecture)

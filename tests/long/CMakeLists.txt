@@ -33,6 +33,9 @@ waybill_long_run(power_cuts HOURS 1 PROGRAMS node_service_tests ENVIRONMENT WAYB
   COMMAND node_service_tests --rng-seed ${seed} --filenames-as-tags "[#power_cut_test]")
 waybill_long_run(simulation HOURS 12 PROGRAMS waybill-simulate
   COMMAND waybill-simulate --seed ${seed} --histories 1000000)
+waybill_long_run(histories HOURS 1 PROGRAMS simulation_test COMMAND simulation_test --rng-seed ${seed})
+waybill_long_run(histories_sanitized HOURS 2 ENVIRONMENT WAYBILL_HISTORIES_PERCENT=100
+  COMMAND ${PROJECT_SOURCE_DIR}/check --sanitize --libraries --seed ${seed})
 waybill_long_run(simulation_metadata HOURS 12 PROGRAMS waybill-simulate-metadata
   COMMAND waybill-simulate-metadata --seed ${seed} --histories 1000000)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
