@@ -175,9 +175,13 @@ template <std::size_t Count, std::size_t Version9Count = Count, std::size_t Vers
 caf::error each_member(Inspector& f, T& x) {
   static_assert(Version9Count <= Version10Count && Version10Count <= Count);
   member_cursor<Inspector> cursor{f, Count};
-  if constexpr (Version9Count < Count)
-    if (const auto version = version_of(f); version < cluster_version_0_3)
-      cursor.left = version < cluster_version_0_2 ? Version9Count : Version10Count;
+  if constexpr (Version9Count < Count) {
+    const auto version = version_of(f);
+    if (version < cluster_version_0_3)
+      cursor.left = Version10Count;
+    if (version < cluster_version_0_2)
+      cursor.left = Version9Count;
+  }
   with_members<Count>(x, [&cursor](auto&... all) { (cursor.next(all), ...); });
   return std::move(cursor.why);
 }

@@ -145,7 +145,8 @@ frontend::task<> handle_describe_producers(exchange& call) {
                     return;
                   }
                   const auto& found = answer->producers;
-                  if ((count += found.size()) > described_producers_max) {
+                  count += found.size();
+                  if (count > described_producers_max) {
                     each.code = error::invalid_request;
                     return;
                   }

@@ -10,6 +10,7 @@ import sys
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 CHECKS = "Checks: '-*,modernize-use-nullptr,clang-analyzer-core.DivideZero'\n"
@@ -106,9 +107,7 @@ class TidyTest(unittest.TestCase):
     def test_running_out_of_time_is_a_failure(self) -> None:
         write({"net/a.cpp": CLEAN.format("a"), "../slow/clang-tidy-16": '#!/bin/sh\n[ "$1" = --version ] || exec sleep 600\n'})
         (self.work / "slow/clang-tidy-16").chmod(0o755)
-        path = os.environ["PATH"]
-        self.addCleanup(os.environ.update, PATH=path)
-        os.environ["PATH"] = f"{self.work / 'slow'}{os.pathsep}{path}"
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.work / 'slow'}{os.pathsep}{os.environ['PATH']}"))
         self.assertIn("1 not read within the time limit", self.tidy(1, "--seconds", "1"))
 
     def test_a_clone_without_the_base_commit_is_refused(self) -> None:

@@ -28,10 +28,10 @@ def in_one_line(text: str) -> str:
     return " ".join(text.split())
 
 
-def try_run(*words: object, **options: Any) -> tuple[int, str]:
+def try_run(*words: object, timeout: float = 300, **options: Any) -> tuple[int, str]:
     """@returns the exit status, and all that it said"""
     done = subprocess.run(list(map(str, words)), stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                          **{"timeout": 300, **options})
+                          timeout=timeout, **options)
     return done.returncode, done.stdout
 
 

@@ -36,6 +36,9 @@ class SmallDisk:
     def free(self) -> int:
         return shutil.disk_usage(self.data).free
 
+    def used_by_node(self) -> int:
+        return shutil.disk_usage(self.data).used - (self.data.parent / "other").stat().st_size
+
     def alarms(self) -> dict[str, str]:
         said = self.cli.try_call("alarms", "--json")[1]
         return {name: line for line in said.splitlines()
@@ -110,7 +113,9 @@ def dead_letters_wait_and_give_room(disk: SmallDisk) -> None:
     disk.node.kill()
     disk.leave_free(12 * MIB)  # less than the store keeps for itself
     disk.node.start()
-    until("the expired messages' space is back", lambda: disk.free() > 33 * MIB)
+    # How much is free then depends on how much the node had reclaimed before it was killed. The letters take 12 MiB.
+    until("the expired messages' space is back", lambda: disk.used_by_node() < 14 * MIB)
+    (disk.data.parent / "other").unlink()
     fill_up(disk, 20 * MIB)
     taken = disk.cli.try_call("consume", "dead", "--group", "g", "--exec", "false", "--idle-exit", "1s")
     must("no dead letter is made on a full disk", disk.letters("dead") == 120, taken)
