@@ -95,7 +95,7 @@ def units_of(build: Path) -> list[Unit]:
     return units
 
 
-def distribute(files: list[str], units: list[Unit]) -> list[Unit]:
+def distribute(files: list[str], units: list[Unit], build: Path) -> list[Unit]:
     """The units to read, with each file in exactly one of them."""
     def nearest(file: str) -> Unit:
         def rank(unit: Unit) -> tuple[int, bool, bool]:
@@ -110,8 +110,8 @@ def distribute(files: list[str], units: list[Unit]) -> list[Unit]:
             own.chosen.append(file)
         elif file.endswith(".hpp"):
             nearest(file).chosen.append(file)
-        else:  # a test builds it, or a project of its own
-            alone.append(Unit(nearest(file).options, [file], [file]))
+        else:  # a test builds it, perhaps against the installed headers
+            alone.append(Unit([*nearest(file).options, f"-I{build.resolve() / 'installed'}"], [file], [file]))
     for unit in units:
         unit.chosen.sort(key=lambda file: unit.sources.index(file) if file in unit.sources else len(unit.sources))
     return sorted([unit for unit in units if unit.chosen] + alone, key=lambda unit: -len(unit.chosen))
@@ -193,7 +193,7 @@ def check(options: argparse.Namespace) -> bool:
         raise OSError(f"{options.build} compiles no source of this tree")
     since = options.since or base_commit()
     lines: LineRanges = {file: [] for file in git("ls-files", "--", CPP)} if options.everything else changed_lines(since)
-    chosen = distribute(list(lines), units)
+    chosen = distribute(list(lines), units, options.build)
     if options.list:
         print(*(" ".join(unit.chosen) for unit in chosen), sep="\n")
         return True
