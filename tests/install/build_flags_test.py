@@ -16,7 +16,8 @@ project(waybill LANGUAGES CXX)
 add_library(waybill_options INTERFACE)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts)
 include(own_build)
-add_library(program OBJECT program.cpp)
+file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+add_library(program OBJECT ${sources})
 target_link_libraries(program PRIVATE waybill_options)
 foreach(name waybilld waybill quick_tests)
   add_custom_target(${name})
@@ -84,6 +85,11 @@ class BuildFlags(unittest.TestCase):
         (second / "program.cpp").write_text(CLEAN)
         done = self.check(second)
         self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_quickstart_says_how_long_the_first_build_takes(self) -> None:
+        root = self.checkout("first", CLEAN)
+        (root / "scripts/unit-weights.txt").write_text(f"{600 * len(os.sched_getaffinity(0))} program/0\n")
+        self.assertIn("The build takes about 10 minutes", self.call(root / "quickstart", "--once", language="C.UTF-8").stdout)
 
     def test_an_object_without_its_messages_fails_check(self) -> None:
         root = self.checkout("first", WARNS)
