@@ -50,11 +50,15 @@ void relay_rules::charge(instant now) {
     count_at_ =
         now + (counted_to_ != 0 ? took // rounds go on between the pages
                                 : std::max(pause_min, std::exchange(count_cost_, {}) * share));
+  } else if (done == deed::reading && work_) { // slow reads must leave time for rounds
+    read_at_ = std::max(read_at_, now + std::min(took * round_share, renew_pause_max));
   } else if (done == deed::looking) {
     round_cost_ += took;
-  } else if (done == deed::writing) {
+  } else if (done == deed::writing || done == deed::renewing) {
     round_cost_ += took;
-    rest(now);
+    // Renewals of a short lease would prolong the rest for ever, so the next round pays for them.
+    if (done == deed::writing)
+      rest(now);
     if (has_backlog_) // other writers also get in while the relay reads
       rest_until_ = std::min(rest_until_, now + took / 8);
     // A database that is slow to write must leave time for reading.
@@ -75,7 +79,7 @@ instant relay_rules::renew_pause() const {
 relay_rules::deed relay_rules::act(instant now) {
   // Before all else: a relay that has slept learns here that its term is over.
   if (work_ && (now >= renew_at_ || work_->is_urgent() || is_full_ != was_full_))
-    return write(now);
+    return write(now) == deed::writing ? deed::renewing : deed::other;
   if (now >= read_at_)
     return read_relay(now);
   if (now >= count_at_)
@@ -98,7 +102,7 @@ relay_rules::deed relay_rules::read_relay(instant now) {
                        row.lease.leased_until <= row.clock || now - claim_seen_ >= silence_max;
   if (!work_ && is_free && row.home == row.here)
     take_lease(row, now);
-  return deed::other;
+  return deed::reading;
 }
 
 void relay_rules::take_lease(const relay_row& row, instant now) {

@@ -48,7 +48,7 @@ public:
   [[nodiscard]] outbox_alarms& alarms() { return alarms_; }
 
 private:
-  enum class deed : std::uint8_t { none, other, counting, looking, writing };
+  enum class deed : std::uint8_t { none, other, reading, counting, looking, writing, renewing };
 
   void charge(instant now);
   void rest(instant now);

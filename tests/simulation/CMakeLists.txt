@@ -37,5 +37,5 @@ waybill_test(metadata_test SOURCES metadata_history_test.cpp metadata_stories_te
 waybill_program_test(simulate_metadata_command COMMAND waybill-simulate-metadata --seed 1000 --histories 100
                      PROGRAMS waybill-simulate-metadata)
 
-waybill_test(relay_test OPTIMISED SOURCES relay_test.cpp relay_process.cpp relay_world.cpp
+waybill_test(relay_test OPTIMISED SOURCES relay_test.cpp relay_pace_test.cpp relay_process.cpp relay_world.cpp
              LIBRARIES waybill_rules waybill_relay_rules)
