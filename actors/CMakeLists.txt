@@ -137,7 +137,9 @@ waybill_units(waybill_rules
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
   COLD control "/trash_(eviction|reader)[.]|/access/(logins|users)"
+  HOT grants "/access/"
   HOT delivery "/(delivery|filter)/"
+  HOT replication "/transaction_handler[.]"
   HOT serving "/serving/"
   HOT replication .)
 waybill_units(waybill_metadata_rules HOT all .)
@@ -147,10 +149,11 @@ waybill_units(waybill_figures
   HOT counters "/(edge_counters|figures_board|leader_tally|partition_figures|publish_times)[.]")
 waybill_units(waybill_actors PRECOMPILED caf
   HOT leader "^partition/partition_leader"
-  HOT leading "^(context|extension_board|limit_gauge|partition/delivery_pump)"
+  HOT leading "^(context|extension_board|limit_gauge|partition/(delivery_pump|replica_follower))"
   HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines)|transaction_alarms)[.]"
-  HOT sessions "^session/((consumer|producer)_session|producer_checks)|^node/storage_|^partition/replica_follower"
+  HOT sessions "^session/((consumer|producer)_session|producer_checks)|^node/storage_"
   HOT links "^crossing|^links/(far_actors|link)|^node/(node_link|peer_relay)"
+  COLD log_calls "^admin/(audit|backup|fetch)_"
   COLD admin "^admin/|^session/session_supervisor"
   COLD supervisor "^partition/(partition_supervisor|supervising/)"
   COLD partitions "^(figures|partition)/"
