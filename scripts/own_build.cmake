@@ -57,6 +57,8 @@ if(WAYBILL_SANITIZE)
                          -fno-sanitize-recover=undefined -fno-omit-frame-pointer -w)
   target_compile_definitions(waybill_options INTERFACE WAYBILL_SANITIZE)
   target_link_options(waybill_options INTERFACE -fsanitize=address,undefined)
+  # The random tests spend their time in the hot units of these.
+  set(WAYBILL_OPTIMISED_WITH_SANITIZERS waybill_nouns waybill_rules waybill_storage)
 endif()
 if(WAYBILL_SANITIZE_THREADS)
   # It cannot follow the fences in CAF's and KJ's headers, and g++ would say so for each.

@@ -3,9 +3,9 @@ include(tiers.cmake)
 set(WAYBILL_TEST_SEED 1 CACHE STRING "The seed of every random test that ctest runs")
 
 # Most tests have little to compute and much to compile, so the optimiser sees only those that do
-# compute. A debug build keeps its own level for these, and line numbers for the sanitizers' reports.
+# compute. A debug build keeps its own level for these, unless sanitizers slow them down.
 set(WAYBILL_UNOPTIMISED -O0)
-set(WAYBILL_LIGHTLY_OPTIMISED $<$<NOT:$<CONFIG:Debug>>:-O1>)
+set(WAYBILL_LIGHTLY_OPTIMISED $<$<OR:$<NOT:$<CONFIG:Debug>>,$<BOOL:${WAYBILL_SANITIZE}>>:-O1>)
 add_compile_options($<$<NOT:$<CONFIG:Debug>>:-g0>)
 
 add_library(waybill_catch INTERFACE)

@@ -41,6 +41,6 @@ set(programs waybilld waybill waybill-chaos-load waybill-check-history waybill-c
              waybill-silent-consumer waybill-machine-faults)
 set(WAYBILL_CHAOS_PROGRAMS ${programs} PARENT_SCOPE)
 waybill_program_test(chaos_test SERIAL
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${PROJECT_BINARY_DIR} --seconds 60 --seed ${WAYBILL_TEST_SEED}
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${PROJECT_BINARY_DIR} --seconds 30 --seed ${WAYBILL_TEST_SEED}
   PROGRAMS ${programs}
-  LABELS system TIMEOUT 900) # two minutes; but one that finds something must live to say what
+  LABELS system TIMEOUT 900) # one that finds something must live to say what

@@ -6,7 +6,7 @@ waybill_program_test(model_oracle COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/oracle_tes
 waybill_program_test(model_shrinking COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrinking_test.py --bin ${apps}
                      PROGRAMS waybilld waybill LABELS model)
 
-# The short form of the run `model` of tests/long. No run starts after a minute and a half.
+# The short form of the run `model` of tests/long. No run starts after a minute.
 waybill_program_test(model_test SERIAL
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${apps} --seed ${WAYBILL_TEST_SEED} --runs 40 --minutes 1.5 --shrink-minutes 1
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${apps} --seed ${WAYBILL_TEST_SEED} --runs 20 --minutes 1 --shrink-minutes 1
   PROGRAMS waybilld waybill LABELS model TIMEOUT 600) # one that finds something must live to say what

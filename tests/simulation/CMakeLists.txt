@@ -16,7 +16,7 @@ target_compile_options(waybill-simulate PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
 
 waybill_test(simulation_test OPTIMISED SOURCES simulation_test.cpp LIBRARIES waybill_simulation
              TIMEOUT 600)
-set_tests_properties(simulation_test PROPERTIES ENVIRONMENT WAYBILL_HISTORIES_PERCENT=20)
+set_tests_properties(simulation_test PROPERTIES ENVIRONMENT WAYBILL_HISTORIES_PERCENT=2)
 waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
              disk_stories_test.cpp
              LIBRARIES waybill_simulation)

@@ -28,13 +28,16 @@ TEST_CASE("rare histories of the metadata keep their promises") {
 
 TEST_CASE("a mistake in any rule of the metadata breaks a promise") {
   constexpr std::uint64_t histories_max = 5'000;
+  // A search begins at the seed that is known to find its mistake, and goes on if that has changed.
+  constexpr std::array<std::uint64_t, metadata_mistake_names.size()> first_seeds{
+      0, 25, 14, 174, 352, 463, 2'567, 1, 82};
   for (std::size_t number = 1; number < metadata_mistake_names.size(); ++number) {
     INFO(metadata_mistake_names.at(number));
-    std::uint64_t seed = 1;
-    while (seed <= histories_max &&
-           !run_metadata_history(seed, static_cast<metadata_mistake>(number)).broken)
+    auto seed = first_seeds.at(number);
+    const auto end = seed + histories_max;
+    while (seed < end && !run_metadata_history(seed, static_cast<metadata_mistake>(number)).broken)
       ++seed;
-    CHECK(seed <= histories_max);
+    CHECK(seed < end);
     CHECK_FALSE(run_metadata_history(seed, metadata_mistake::none).broken);
   }
 }

@@ -177,7 +177,7 @@ TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation
 TEST_CASE("the journal keeps what its model keeps, however the power fails",
           "[simulation][journal]") {
   const search_options how{.seed = first_seed(),
-                           .histories = histories(1'500),
+                           .histories = std::max<std::uint64_t>(histories(1'500), 300),
                            .jobs = processors(),
                            .on = disks::journal};
   const auto result = search(how);

@@ -1,5 +1,6 @@
 // Deliveries and what consumers say about them: credit, turns, acks, returns, leases.
 #include "delivery_bench.hpp"
+#include "tests/support/histories.hpp"
 
 namespace waybill::bench {
 
@@ -294,10 +295,11 @@ TEST_CASE("five million messages pass one that is stuck, in ranges", "[delivery]
   depot d;
   d.create("g", {.lease = 24h});
   d.join(ann, "g", 2'000);
+  const auto all = test::histories(5'000) * 1'000;
   std::uint64_t done = 0;
   d.publish(1);
   REQUIRE(d.turn().size() == 1);
-  while (done < 5'000'000) {
+  while (done < all) {
     d.publish(1'000);
     const auto orders = d.turn();
     for (const auto& each : offsets_of(orders)) {
@@ -310,7 +312,7 @@ TEST_CASE("five million messages pass one that is stuck, in ranges", "[delivery]
   CHECK(d.view().floor == at(0));
   CHECK(d.view().settled_ranges == 1);
   CHECK(d.rules.needed() == ranges{range(0, 1)});
-  CHECK(d.view().counts.acked == 5'000'000);
+  CHECK(d.view().counts.acked == all);
 }
 
 } // namespace waybill::bench
