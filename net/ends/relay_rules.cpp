@@ -26,9 +26,13 @@ relay_rules::relay_rules(relay_settings settings, tables_port& tables, broker_po
     : settings_{std::move(settings)}, tables_{tables}, broker_{broker}, alarms_{settings_.alarms} {}
 
 instant relay_rules::step(instant now) {
+  const bool has_renewed = last_ == deed::renewing;
   charge(now);
   last_began_ = now;
-  last_ = act(now);
+  // Otherwise a slow read or count could use up the time between all renewals.
+  last_ = has_renewed && !is_stopped_ ? work(now) : deed::none;
+  if (last_ == deed::none)
+    last_ = act(now);
   if (last_ != deed::none)
     return now;
   const auto next = std::min(read_at_, count_at_);

@@ -52,12 +52,12 @@ private:
 
 TEST_CASE("keeping its lease on a slow database leaves a relay time for the rows") {
   const milliseconds lease{GENERATE(30, 100, 300, 5'000)};
-  const milliseconds commit{GENERATE(1, 5, 20, 100)};
-  const milliseconds read{GENERATE(0, 20, 300)};
+  const milliseconds commit{GENERATE(1, 5, 20, 100, 500)};
+  const milliseconds read{GENERATE(0, 20, 40, 300)};
   CAPTURE(lease.count(), commit.count(), read.count());
   slow_database db{{.commit = commit, .read = read}};
   relay_rules rules{{.holder = "relay", .lease = lease}, db, db};
-  while (!db.is_opened && db.now < row_at + std::chrono::seconds{3}) {
+  while (!db.is_opened && db.now < row_at + std::chrono::seconds{5}) {
     const auto next = rules.step(db.now);
     db.now = std::max(next, db.now + instant{10});
   }
