@@ -38,7 +38,9 @@ void tell_event(caf::local_actor& self, alarm_report report) {
 
 caf::error to_error(const failure& why) {
   const auto usual = defaults_of(why.code);
-  if (why.effect == usual.effect && why.remedy == usual.remedy)
+  const auto read_back = from_older_peer(why.code, why.detail); // as `to_failure` would
+  if (why.effect == usual.effect && why.remedy == usual.remedy && why.effect == read_back.effect &&
+      why.remedy == read_back.remedy)
     return caf::make_error(why.code, why.detail);
   return caf::make_error(why.code, why.detail, static_cast<std::uint32_t>(why.effect),
                          static_cast<std::uint32_t>(why.remedy));

@@ -409,7 +409,12 @@ struct consumer_session_state : consumer_partitions {
     if (opening)
       refuse(why);
     else
-      self->quit(to_error(why));
+      quit(to_error(why));
+  }
+
+  /// Open calls get this answer too, and their leaders may still apply them.
+  void quit(const caf::error& why) {
+    self->quit(unanswered.empty() ? why : to_error(perhaps_applied(to_failure(why))));
   }
 
   // ---- The end ----------------------------------------------------------------------------------
@@ -474,7 +479,7 @@ consumer_session(consumer_session_actor::stateful_pointer<consumer_session_state
   return {
       [&state](atom::deliver, chunks& what) { state.deliver(what); },
       [&state](atom::settled, settle_outcomes& outcomes) { state.settled(outcomes); },
-      [self](atom::ended, std::uint32_t, const caf::error& why) { self->quit(why); },
+      [&state](atom::ended, std::uint32_t, const caf::error& why) { state.quit(why); },
       [&state](atom::settle, call_id call, std::uint32_t partition, settle_request& request) {
         state.settle(call, partition, request);
       },

@@ -525,7 +525,10 @@ struct producer_session_state {
           looking = false;
           if ((why && why->code == ec::unknown_topic) || (found && found->id != topic)) {
             const failure gone{ec::unknown_topic, "the topic \"" + topic_name() + "\" was deleted"};
-            return opening ? refuse(gone) : self->quit(to_error(gone));
+            // Open calls get this answer too, and another partition's leader may still store them.
+            return opening
+                       ? refuse(gone)
+                       : self->quit(to_error(unanswered.empty() ? gone : perhaps_applied(gone)));
           }
           if (opening)
             return go_on_opening(found);

@@ -155,6 +155,14 @@ public:
     run();
   }
 
+  /// Holds the actor's exit reason once it has ended.
+  template <class Handle>
+  [[nodiscard]] static std::shared_ptr<failure> exit_reason(const Handle& actor) {
+    auto why = std::make_shared<failure>(failure{ec::none, {}});
+    actor->attach_functor([why](const caf::error& reason) { *why = to_failure(reason); });
+    return why;
+  }
+
   /// The delayed messages that are under way to the actor. Time-outs of requests do not count.
   [[nodiscard]] std::ptrdiff_t timers_of(const caf::actor_addr& who) const {
     using clock = caf::detail::simple_actor_clock;
@@ -230,7 +238,7 @@ struct directory_dummy : dummy {
         ++look_ups;
         auto view = std::make_shared<topic_view>();
         view->name = name;
-        view->id = orders.topic;
+        view->id = topic;
         for (const auto* const each : leaders)
           if (each)
             view->partitions.push_back({each->as<partition_leader_actor>()});
@@ -242,6 +250,7 @@ struct directory_dummy : dummy {
   }
 
   std::vector<const dummy*> leaders; ///< by partition; null: nobody leads
+  topic_id topic = orders.topic;
   int look_ups = 0;
 };
 

@@ -87,6 +87,18 @@ struct consumer_stage : stage {
 
 } // namespace
 
+TEST_CASE("an ack that is open when its group is deleted may have been applied") {
+  consumer_stage s;
+  s.subscribe();
+  const auto why = stage::exit_reason(s.session);
+  s.deliver(1);
+  s.first.holds = GENERATE(false, true);
+  s.ack(1);
+  s.send(s.session, atom::ended_v, std::uint32_t{0}, to_error({ec::unknown_group, "deleted"}));
+  CHECK(why->code == ec::unknown_group);
+  CHECK(why->effect == (s.first.holds ? request_effect::unknown : request_effect::not_applied));
+}
+
 TEST_CASE("a consumer session joins the next leader with all of its credit, after a pause") {
   consumer_stage s;
   s.subscribe();

@@ -33,6 +33,11 @@ TEST_CASE("an effect and a remedy that are not the defaults come back from CAF's
   CHECK(back.remedy == failure_remedy::wait);
 }
 
+TEST_CASE("a failure's sentence does not override its effect") {
+  const auto why = perhaps_applied({ec::not_leader, "this leader of orders/0 is stepping down"});
+  CHECK(to_failure(to_error(why)).effect == request_effect::unknown);
+}
+
 TEST_CASE("each element of a message with one of our types can be read, copied and changed") {
   static_assert(caf::detail::waybill_element<std::vector<message_offset>>);
   static_assert(!caf::detail::waybill_element<std::string>);

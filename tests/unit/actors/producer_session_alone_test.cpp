@@ -92,6 +92,20 @@ TEST_CASE("a producer session refuses open and new calls when its leader ends") 
   CHECK(s.port->answer_of<failure>(3).code == ec::partition_offline);
 }
 
+TEST_CASE("a batch that is open when its topic is deleted may have been stored") {
+  producer_stage s;
+  s.directory.leaders = {&s.first, &s.second};
+  s.open();
+  const auto why = stage::exit_reason(s.session);
+  s.first.holds = GENERATE(false, true);
+  s.publish(1);
+  ++s.directory.topic.value;
+  s.end(s.second);
+  s.pass(look_up_again);
+  CHECK(why->code == ec::unknown_topic);
+  CHECK(why->effect == (s.first.holds ? request_effect::unknown : request_effect::not_applied));
+}
+
 TEST_CASE("a producer session looks for a lost leader at its interval, until it has one") {
   producer_stage s;
   s.open();
