@@ -405,16 +405,11 @@ struct consumer_session_state : consumer_partitions {
         });
   }
 
+  /// Open calls get this answer too, and their leaders may still apply them.
   void give_up(const failure& why) {
     if (opening)
-      refuse(why);
-    else
-      quit(to_error(why));
-  }
-
-  /// Open calls get this answer too, and their leaders may still apply them.
-  void quit(const caf::error& why) {
-    self->quit(unanswered.empty() ? why : to_error(perhaps_applied(to_failure(why))));
+      return refuse(why);
+    self->quit(to_error(unanswered.empty() ? why : perhaps_applied(why)));
   }
 
   // ---- The end ----------------------------------------------------------------------------------
@@ -479,7 +474,7 @@ consumer_session(consumer_session_actor::stateful_pointer<consumer_session_state
   return {
       [&state](atom::deliver, chunks& what) { state.deliver(what); },
       [&state](atom::settled, settle_outcomes& outcomes) { state.settled(outcomes); },
-      [&state](atom::ended, std::uint32_t, const caf::error& why) { state.quit(why); },
+      [&state](atom::ended, std::uint32_t, const caf::error& e) { state.give_up(to_failure(e)); },
       [&state](atom::settle, call_id call, std::uint32_t partition, settle_request& request) {
         state.settle(call, partition, request);
       },

@@ -74,10 +74,7 @@ struct producer_session_state {
       return refuse(*why);
     look_up_topic(self, args.node, topic_name(),
                   [this](const topic_ptr& found, const failure* why) {
-                    if (why)
-                      refuse(*why);
-                    else
-                      open_everywhere(*found);
+                    return why != nullptr ? refuse(*why) : open_everywhere(*found);
                   });
   }
 

@@ -87,15 +87,15 @@ struct consumer_stage : stage {
 
 } // namespace
 
-TEST_CASE("an ack that is open when its group is deleted may have been applied") {
+TEST_CASE("an ack that is open when its topic is deleted may have been applied") {
   consumer_stage s;
   s.subscribe();
   const auto why = stage::exit_reason(s.session);
   s.deliver(1);
   s.first.holds = GENERATE(false, true);
   s.ack(1);
-  s.send(s.session, atom::ended_v, std::uint32_t{0}, to_error({ec::unknown_group, "deleted"}));
-  CHECK(why->code == ec::unknown_group);
+  s.send(s.session, atom::ended_v, std::uint32_t{0}, to_error({ec::unknown_topic, "deleted"}));
+  CHECK(why->code == ec::unknown_topic);
   CHECK(why->effect == (s.first.holds ? request_effect::unknown : request_effect::not_applied));
 }
 
