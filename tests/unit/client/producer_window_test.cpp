@@ -30,9 +30,9 @@ TEST_CASE("what gathers behind a batch that is given up is given up in its time 
   depot.stop();
   auto first = p.send_async({.body = "alone"});
   std::this_thread::sleep_for(20ms); // it is sealed, and nothing goes
-  std::vector<std::future<receipt>> behind;
-  for (int i = 0; i < 3; ++i)
-    behind.push_back(p.send_async({.body = "gathers"}));
+  std::vector<std::future<receipt>> behind(3);
+  for (auto& each : behind)
+    each = p.send_async({.body = "gathers"});
   for (auto& each : behind) {
     REQUIRE(each.wait_for(10s) == std::future_status::ready);
     CHECK_THROWS_AS(each.get(), unconfirmed_error);
