@@ -2,7 +2,7 @@
 // `net.connections-max`, and bounds those that have not logged in. Times are the steady clock's.
 #pragma once
 
-#include "storage/model/types.hpp"
+#include "storage/model/records.hpp"
 
 #include <functional>
 #include <map>

@@ -1,6 +1,7 @@
 // Gathers the answers of admin sessions.
 #include "net/kafka/group_calls.hpp"
 
+#include "net/kafka/rules/errors.hpp"
 #include "net/model/calls.hpp"
 #include "storage/amqp/names.hpp"
 

@@ -67,8 +67,8 @@ private:
   bool stays_down_ = false;   ///< while ending: the member was stopped
   bool killed_by_us_ = false; ///< then the end is no sign of a fault
   bool ended_cleanly_ = true;
-  instant started_{}, due_{}; ///< `due_`: the next start, or the end of our patience
-  milliseconds last_pause_{}; ///< after the process last ended by itself
+  instant started_{}, due_{};              ///< `due_`: the next start, or the end of our patience
+  std::chrono::milliseconds last_pause_{}; ///< after the process last ended by itself
   std::uint32_t failed_starts_ = 0;
   std::uint64_t restarts_ = 0;
   std::string last_end_;
