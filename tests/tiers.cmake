@@ -20,7 +20,7 @@ set(WAYBILL_QUICK_TESTS
   storage_reader_test story_reader_test storage_writer_test actors_alone_test
   # The client library, the command line and the node's other parts
   client_test cli_parts_test trace_text_test groups_text_test message_record_test other_input_test
-  usage_test upgrading_test ends_test service_manager_test config_test figures_test http_test tls_test
+  usage_test upgrading_test interrupted_test ends_test service_manager_test config_test figures_test http_test tls_test
   # Nodes in the test's process
   receipts_test power_cut_test supervision_test rudeness_test group_reset_test transfer_test
   limits_test extensions_test consumers_test amqp_test access_test node_stats_test stop_test

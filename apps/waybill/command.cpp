@@ -126,14 +126,28 @@ std::string ledger_trouble(client& depot) {
   }
 }
 
-void report_error(context& c, std::string_view code, const std::string& detail, bool retry) {
+static void print_error(context& c, const std::string& detail, json error) {
   if (!c.json_wanted) {
     c.err.note(detail);
     return;
   }
-  std::string line = json_line({{"error", {{"code", code}, {"detail", detail}, {"retry", retry}}}});
+  std::string line = json_line({{"error", std::move(error)}});
   line.pop_back();
   c.err.line(line);
+}
+
+void report_error(context& c, std::string_view code, const std::string& detail, bool retry) {
+  print_error(c, detail, {{"code", code}, {"detail", detail}, {"retry", retry}});
+}
+
+void report_unconfirmed(context& c, const std::string& which, const failure& why) {
+  const auto detail = which + ": " + why.detail;
+  print_error(c, detail,
+              {{"code", to_string(why.code)},
+               {"detail", detail},
+               {"retry", retry_can_help(why.code)},
+               {"effect", to_string(why.effect)},
+               {"remedy", to_string(why.remedy)}});
 }
 
 void answer(const context& c, const json& object, const std::string& text) {

@@ -48,6 +48,8 @@ private:
 [[nodiscard]] std::vector<place> places_of(const std::string& servers);
 /// `{"error": {"code", "detail", "retry"}}` or a line for people, on standard error.
 void report_error(context& c, std::string_view code, const std::string& detail, bool retry);
+/// The same with `effect` and `remedy`, for the messages that `which` names.
+void report_unconfirmed(context& c, const std::string& which, const failure& why);
 /// Prints the object with `--json`, the text for people without.
 void answer(const context& c, const json& object, const std::string& text);
 

@@ -226,10 +226,11 @@ std::string make_group(admin_api& depot, const seek_wish& s, const policy_change
     return " is new, and starts at " + place + ": " + counted(all.skipped, "older message") +
            " skipped." + (back.empty() ? "" : " " + back);
   } catch (const client_error& e) {
-    throw client_error{{e.code(), "Group " + s.group + " was created, but does not start at " +
-                                      place + " in every partition: " + sentence(e.what()) +
-                                      " `waybill group seek " + s.topic + " " + s.group + " " +
-                                      s.target + "` moves it there."}};
+    throw client_error{{e.code(),
+                        "Group " + s.group + " was created, but does not start at " + place +
+                            " in every partition: " + sentence(e.what()) + " `waybill group seek " +
+                            s.topic + " " + s.group + " " + s.target + "` moves it there.",
+                        request_effect::unknown, e.remedy()}};
   }
 }
 

@@ -1,6 +1,7 @@
 // Pages through undecided messages, and turns the texts of receipts into decisions.
 #include "net/admin/transactions.hpp"
 
+#include "net/admin/shown_failure.hpp"
 #include "net/admin/text.hpp"
 #include "storage/model/records_codec.hpp"
 
@@ -56,6 +57,8 @@ void mark_failed(decided_receipt& one, const failure& why) {
   one.code = to_string(why.code);
   one.detail = why.detail;
   one.retry = retry_can_help(why.code);
+  one.effect = to_string(why.effect);
+  one.remedy = to_string(why.remedy);
 }
 
 } // namespace
@@ -67,6 +70,8 @@ WAYBILL_TABLE(decided_receipt, "TransactionDecision", "",
                   WAYBILL_JSON(code, "code", "Of a failure, such as already_decided").or_null(),
                   WAYBILL_JSON(detail, "detail").or_null(),
                   WAYBILL_JSON(retry, "retry", "The decision may or may not hold: repeat it"),
+                  WAYBILL_JSON(effect, "effect", "Of a failure").or_absent().one_of(effect_words),
+                  WAYBILL_JSON(remedy, "remedy", "Likewise").or_absent().one_of(remedy_words),
               });
 
 WAYBILL_TABLE(decision_counts, "", "",

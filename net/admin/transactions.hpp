@@ -42,8 +42,9 @@ struct decided_receipt {
   std::string receipt; ///< as given
   /// `committed` or `rolled-back`: as was asked, by this call or an earlier one. Else `failed`.
   std::string outcome;
-  std::string code{}, detail{}; ///< of a failure
-  bool retry = false;           ///< the same decision may succeed later
+  std::string code{}, detail{};        ///< of a failure
+  bool retry = false;                  ///< the same decision may succeed later
+  std::string_view effect{}, remedy{}; ///< of a failure
 };
 WAYBILL_HAS_TABLE(decided_receipt); // `TransactionDecision`
 

@@ -123,8 +123,13 @@ void add_trash_schemas(schema_set& to) { to.add<trash_listing, restore_report, e
 
 restore_report restore_from_trash(admin_api& client, const restore_request& request) {
   restore_report report{request.topic, request.how.dry_run};
+  std::optional<failure> untried; // each further item would wait as long
   for (auto& item : chosen_items(client, request)) {
-    auto& outcome = report.items.emplace_back(restore_outcome{std::move(item)});
+    auto& outcome = report.items.emplace_back(restore_outcome{std::move(item), {}, untried});
+    if (untried) {
+      ++report.refused;
+      continue;
+    }
     auto how = request.how;
     if (outcome.item.partition && !request.to_topic.empty())
       how.to = request.to_topic;
@@ -135,8 +140,10 @@ restore_report restore_from_trash(admin_api& client, const restore_request& requ
         continue; // its messages have come back with those of an earlier item
       outcome.refusal = e.as_failure();
       ++report.refused;
-      if (retry_can_help(e.code())) // each further item would wait as long
-        break;
+      if (retry_can_help(e.code()))
+        untried =
+            failure{e.code(), "it was not tried, because an earlier item has failed; try again",
+                    request_effect::not_applied, e.remedy()};
     }
     report.messages += outcome.restored.messages;
     report.dead_letters += outcome.restored.dead_letters;

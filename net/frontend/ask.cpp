@@ -69,7 +69,7 @@ void client_context::ask_session(model::any_request request, model::answer_handl
       [this, call](const failure& why) {
         if (!call->terms.logged.empty())
           begin_line(call->terms.logged)->answered(&why);
-        call->then(not_applied(why));
+        call->then(why);
       });
 }
 

@@ -135,7 +135,7 @@ void client_context::if_granted(std::vector<need> needs, std::function<void()> g
     const auto missing = std::ranges::find_if(needs, [this](const need& n) { return !may(n); });
     if (missing == needs.end())
       return granted();
-    const auto why = not_granted(who().user, *missing);
+    const auto why = not_applied(not_granted(who().user, *missing));
     node().log_refusal(address(), why.detail);
     if (options_.kind == client_kind::request && has_name() &&
         (missing->what == need::kind::publish || missing->what == need::kind::consume)) {

@@ -307,6 +307,8 @@ def grants(s: Served) -> None:
         statuses = [each.ask(method, link, body=body).status for each in (shop, watch, work)]
         same(f"{method} {link} for shop, watch and work", [200 if each == 202 else each for each in statuses],
              [200 if each in who else 403 for each in (shop, watch, work)])
+    refusal = shop.refused(403, "not_allowed", "PUT", "/v1/users/new", body={"token": True})
+    same("a request without its grant has no effect", refusal["effect"], "not_applied")
     summary = job_lines(watch, "/v1/audits", query={"topic": "orders"})[-1]
     same("who may look at a topic proves its books", summary["balances"], True)
     summary = job_lines(watch, "/v1/audits")[-1]

@@ -105,6 +105,9 @@ def main():
                                         "--delivery-timeout", "5s", lines=before)
         must("messages whose partition is away are not confirmed, and it is named",
              status != 0 and any(f"{TOPIC}/{each}" in said for each in away), (status, said))
+        said = cluster.try_call("publish", TOPIC, "--key-field", "2", "--separator", " ", "--delivery-timeout", "1s", "--json",
+                                lines=before)[1]
+        must("programs learn its effect and a remedy", '"effect":"' in said and '"remedy":"' in said, said)
         say("a message with a key waits for its own partition, and the error names it")
 
         cluster.start(node)

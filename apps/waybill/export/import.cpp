@@ -225,10 +225,10 @@ private:
       trouble_ += s_.producer.empty() ? " Without --producer, a second run sends everything again."
                                       : " Run the same command again to resume.";
     for (const auto& some : state_->failures())
-      report_error(c_, to_string(some.why.code),
-                   counted(some.count, "message") + " not confirmed, starting with number " +
-                       grouped(some.line) + ": " + some.why.detail,
-                   retry_can_help(some.why.code));
+      report_unconfirmed(c_,
+                         counted(some.count, "message") + " not confirmed, starting with number " +
+                             grouped(some.line),
+                         some.why);
     tell(t);
     if (!trouble_.empty())
       return status::failed;

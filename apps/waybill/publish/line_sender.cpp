@@ -91,7 +91,11 @@ std::optional<send_stop> send_state::stopped() const {
 void send_state::give_up(numbered_line line, const failure& why) {
   {
     const std::lock_guard lock{mutex_};
-    ++failures_.try_emplace(why.code, given_up_lines{why, line.number, 0}).first->second.count;
+    auto& alike =
+        failures_.try_emplace(why.code, given_up_lines{why, line.number, 0}).first->second;
+    ++alike.count;
+    if (why.effect == request_effect::unknown) // they are reported together
+      alike.why.effect = why.effect;
   }
   outcome given_up{fate::given_up, std::string{to_string(why.code)}, {}, line.newline};
   if (log.wants_bodies())
@@ -204,7 +208,9 @@ void settle_failed(send_state& state, sent_batch& sent, const failure& why) {
 
 namespace {
 
-failure not_sent() { return {ec::stopping, "not sent, because of an earlier failure"}; }
+failure not_sent() {
+  return not_applied({ec::stopping, "not sent, because of an earlier failure"});
+}
 
 /// The error text for a run that sends its lines another way than earlier runs.
 std::string sent_another_way(sent_as earlier) {

@@ -392,9 +392,7 @@ private:
   void tell(const outcome_log::totals& t) {
     for (const auto& lines : state_->failures()) {
       const auto more = lines.count > 1 ? " (and " + counted(lines.count - 1, "other") + ")" : "";
-      report_error(c_, to_string(lines.why.code),
-                   "Line " + grouped(lines.line) + more + " not confirmed: " + lines.why.detail,
-                   retry_can_help(lines.why.code));
+      report_unconfirmed(c_, "Line " + grouped(lines.line) + more + " not confirmed", lines.why);
     }
     if (!trouble_.empty())
       c_.err.note(trouble_);

@@ -110,7 +110,8 @@ void finish_topic(admin_api& cluster, const topic_with_groups& wanted,
     try {
       put_group(cluster, each, change);
     } catch (const client_error& e) {
-      throw client_error{{e.code(), "it exists, but lacks group " + each.name + ": " + e.what()}};
+      throw client_error{
+          perhaps_applied({e.code(), "it exists, but lacks group " + each.name + ": " + e.what()})};
     }
   }
   if (const auto keep = topic.request.retention.keep; keep < keep_for_new_groups)
@@ -223,7 +224,7 @@ void apply_change(admin_api& cluster, const planned_change& change) {
   try {
     send_change(cluster, change);
   } catch (const client_error& e) {
-    throw client_error{{e.code(), which + e.what()}};
+    throw client_error{{e.code(), which + e.what(), e.effect(), e.remedy()}};
   } catch (const usage_error& e) {
     throw client_error{{ec::bad_argument, which + e.what()}};
   }
@@ -235,9 +236,11 @@ void apply_plan(admin_api& cluster, const definitions_plan& plan,
     try {
       apply_change(cluster, each);
     } catch (const client_error& e) {
-      throw client_error{{e.code(), sentence(e.what()) + " " + grouped(done) + " of " +
-                                        counted(plan.changes.size(), "change") +
-                                        " made. When that is fixed, apply the definitions again."}};
+      throw client_error{{e.code(),
+                          sentence(e.what()) + " " + grouped(done) + " of " +
+                              counted(plan.changes.size(), "change") +
+                              " made. When that is fixed, apply the definitions again.",
+                          done > 0 ? request_effect::unknown : e.effect(), e.remedy()}};
     }
     ++done;
     if (applied)

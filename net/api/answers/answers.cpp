@@ -2,6 +2,7 @@
 #include "net/api/answers/answers.hpp"
 
 #include "net/admin/letters.hpp"
+#include "net/admin/shown_failure.hpp"
 #include "net/admin/users.hpp"
 #include "net/admin/verifying.hpp"
 #include "net/api/answers/overview.hpp"
@@ -21,9 +22,9 @@ WAYBILL_TABLE(problem_answer, "", "",
                   WAYBILL_JSON(retry, "retry", "Whether the same request may succeed later"),
                   WAYBILL_JSON(detail, "detail"),
                   WAYBILL_JSON(effect, "effect", "Whether the request may have changed anything")
-                      .one_of("unknown not_applied"),
+                      .one_of(admin::effect_words),
                   WAYBILL_JSON(remedy, "remedy", "What to do next, as described in docs/errors.md")
-                      .one_of("give_up retry wait find_leader reconnect reopen split"),
+                      .one_of(admin::remedy_words),
               });
 WAYBILL_TABLE(
     problem_progress, "", "",

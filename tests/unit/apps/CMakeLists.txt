@@ -12,5 +12,6 @@ waybill_test(other_input_test PROGRAM command_tests SOURCES other_input_test.cpp
 waybill_test(usage_test PROGRAM command_tests SOURCES usage_test.cpp LIBRARIES waybill_commands)
 waybill_test(ends_test PROGRAM command_tests SOURCES ends_test.cpp LIBRARIES waybill_commands)
 waybill_test(upgrading_test PROGRAM command_tests SOURCES upgrading_test.cpp LIBRARIES waybill_commands)
+waybill_test(interrupted_test PROGRAM command_tests SOURCES interrupted_test.cpp LIBRARIES waybill_commands)
 waybill_test(service_manager_test SOURCES service_manager_test.cpp LIBRARIES waybill_service)
 waybill_test(manual_words_test SOURCES manual_test.cpp LIBRARIES waybill_described)
