@@ -82,7 +82,7 @@ target_link_libraries(waybill_records PUBLIC waybill_rules waybill_metadata_rule
 add_library(waybill_actors STATIC
   context.cpp crossing.cpp extension_board.cpp limit_gauge.cpp process_figures.cpp
   admin/admin_session.cpp admin/audit_calls.cpp admin/audit_views.cpp admin/backup_calls.cpp admin/call_row.cpp
-  admin/cluster_calls.cpp admin/descriptions.cpp admin/exchange.cpp admin/fetch_calls.cpp admin/group_calls.cpp
+  admin/client_calls.cpp admin/cluster_calls.cpp admin/descriptions.cpp admin/exchange.cpp admin/fetch_calls.cpp admin/group_calls.cpp
   admin/letter_calls.cpp admin/topic_calls.cpp admin/transaction_calls.cpp admin/trash_calls.cpp
   admin/trash_publisher.cpp admin/trash_views.cpp admin/views.cpp
   figures/stop_survey.cpp

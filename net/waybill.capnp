@@ -406,6 +406,14 @@ interface Session {
       -> (outcome :RedriveOutcome);
   # As the calls without `Permanently`, but nothing goes to the trash.
 
+  listConnections @71 (node :Text, match :Text) -> (outcome :ConnectionsOutcome);
+  # For administrators: those of one node, or of all (""). `match`: a pattern with `*` for the client, its name,
+  # address, user or protocol; "": all.
+  closeConnection @72 (node :Text, id :UInt64, reason :Text) -> (outcome :Done);
+  # For administrators. The connection may outlast the answer by a moment. An AMQP client is told the reason.
+  listGroupMembers @73 (topic :Text, group :Text) -> (outcome :GroupMembersOutcome);
+  # Those members of one of Kafka's groups that read the topic.
+
   listUsers @33 () -> (outcome :UsersOutcome);
   # All of them for an administrator; for anybody else that user alone.
   changeUser @34 (change :UserChange) -> (outcome :ChangeUserOutcome);
@@ -1572,6 +1580,65 @@ struct Backup {
   location @7 :Text;
   diverged @8 :Text;
   divergedAt @9 :Int64;
+}
+
+# ---- Clients ------------------------------------------------------------------------------------
+
+struct ConnectionsOutcome {
+  union {
+    ok :group {
+      connections @0 :List(Connection);
+      missing @1 :List(Text);     # nodes that have not answered
+      truncated @2 :Bool;         # a node has more than 2,000
+    }
+    error @3 :Error;
+  }
+}
+
+struct Connection {
+  node @0 :Text;
+  id @1 :UInt64;                  # unique on its node until that restarts
+  protocol @2 :Text;
+  user @3 :Text;
+  login @4 :Text;
+  address @5 :Text;               # "": a Unix socket
+  client @6 :Text;
+  tls @7 :Bool;
+  opened @8 :Int64;
+  consumers @9 :UInt64;
+  port @10 :UInt32;
+  name @11 :Text;                 # AMQP's connection_name
+  vhost @12 :Text;
+  channels @13 :UInt32;
+  blocked @14 :Bool;
+  closable @15 :Bool;
+  hasTraffic @16 :Bool;           # false: it is not counted
+  traffic @17 :ConnectionTraffic;
+}
+
+struct ConnectionTraffic {
+  receivedBytes @0 :UInt64;
+  sentBytes @1 :UInt64;
+  receiveRate @2 :Float64;        # bytes a second
+  sendRate @3 :Float64;
+}
+
+struct GroupMembersOutcome {
+  union {
+    ok :group {
+      state @0 :Text;             # Kafka's word; "": no node lists a member
+      members @1 :List(GroupMember);
+    }
+    error @2 :Error;
+  }
+}
+
+struct GroupMember {
+  id @0 :Text;
+  clientId @1 :Text;
+  user @2 :Text;                  # only for administrators
+  address @3 :Text;               # likewise
+  partitions @4 :List(UInt32);
 }
 
 # ---- The trash ----------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 // Where the client of an accepted connection is, and the settings that decide it.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 
@@ -22,6 +23,7 @@ struct client_origin {
   /// A process of this machine that speaks for itself. Only such a client has a system user.
   bool is_local = false;
   bool is_private = false; ///< its bytes cross no network, so it needs no TLS
+  std::uint16_t port = 0;  ///< 0: it has none
 };
 
 } // namespace waybill::tls

@@ -58,4 +58,13 @@ result<std::string> proxied_address(std::string_view header) {
                                        : address_text(AF_INET6, &source);
 }
 
+std::uint16_t proxied_port(std::string_view header) {
+  const bool is_tcp4 = static_cast<std::uint8_t>(header[13]) == over_tcp4;
+  in_port_t port = 0;
+  std::memcpy(&port,
+              &header[proxy_prefix_bytes + 2 * (is_tcp4 ? sizeof(in_addr) : sizeof(in6_addr))],
+              sizeof port);
+  return ntohs(port);
+}
+
 } // namespace waybill::tls

@@ -22,5 +22,7 @@ enum class proxy_version : std::uint8_t { undecided, none, one, two };
 /// @pre `header` has `proxy_header_bytes`
 /// @errors `bad_argument`: worded to follow "its PROXY header"
 [[nodiscard]] result<std::string> proxied_address(std::string_view header);
+/// @pre `proxied_address(header)` is not empty
+[[nodiscard]] std::uint16_t proxied_port(std::string_view header);
 
 } // namespace waybill::tls

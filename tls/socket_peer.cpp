@@ -164,13 +164,13 @@ socket_peer peer_of(int socket) {
   if (!::inet_ntop(other.family, other.address.data(), digits.data(), digits.size()))
     return {};
   if (other.is_loopback())
-    return {digits.data(), false, true};
+    return {digits.data(), false, true, false, ntohs(other.port)};
   // A connection to an interface's second address comes from its first one. The socket alone proves
   // nothing, because a transparent proxy binds foreign addresses.
   const auto own = end_of(socket, ::getsockname);
   const bool is_here =
       other.address == own.address || (find_socket(other, own) && is_address_of_machine(other));
-  return {digits.data(), false, is_here, is_here && is_in_user_namespace()};
+  return {digits.data(), false, is_here, is_here && is_in_user_namespace(), ntohs(other.port)};
 }
 
 std::optional<uid_t> system_user_at(int socket) {

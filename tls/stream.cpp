@@ -47,7 +47,7 @@ kj::Promise<result<void>> stream::identify(const origin_policy& policy) {
   const auto peer = peer_of(socket());
   const bool is_private = peer.is_here && !peer.may_be_forwarder;
   origin_ = {peer.address, peer.is_unix, is_private && (peer.is_unix || policy.trusts_local_tcp),
-             is_private};
+             is_private, peer.port};
   const bool is_balancer = policy.is_balancer(peer.address);
   const bool needs_header = is_balancer && policy.requires_header && !peer.is_here;
   return peek_proxy_prefix().then([this, is_balancer, needs_header]() -> kj::Promise<result<void>> {
@@ -69,7 +69,10 @@ kj::Promise<result<void>> stream::read_proxy_header() {
   return peek(proxy_header_bytes(unread_)).then([this](bool is_whole) {
     if (!is_whole)
       return peer_refused("its PROXY header is truncated");
-    const auto client = proxied_address(std::exchange(unread_, {}));
+    const auto header = std::exchange(unread_, {});
+    const auto client = proxied_address(header);
+    if (client && !client->empty())
+      origin_.port = proxied_port(header);
     std::string{}.swap(ahead_);
     if (!client)
       return peer_refused("its PROXY header " + client.error().detail);

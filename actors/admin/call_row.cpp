@@ -2,6 +2,7 @@
 #include "actors/admin/call_row.hpp"
 
 #include "actors/admin/exchange.hpp"
+#include "net/model/amqp_definitions.hpp"
 #include "net/model/call_table.hpp"
 
 namespace waybill {
@@ -13,7 +14,7 @@ const std::vector<call_row>& call_rows() {
     // Decisions and fetches come first, because they are as frequent as publishes.
     for (const auto some :
          {transaction_rows(), fetch_rows(), topic_rows(), group_rows(), letter_rows(), trash_rows(),
-          audit_rows(), cluster_rows(), backup_rows()})
+          audit_rows(), cluster_rows(), backup_rows(), client_rows()})
       rows->insert(rows->end(), some.begin(), some.end());
     return rows;
   }();

@@ -176,6 +176,7 @@ inline constexpr call_row row{&Request::call,
 
 [[nodiscard]] std::span<const call_row> audit_rows();
 [[nodiscard]] std::span<const call_row> backup_rows();
+[[nodiscard]] std::span<const call_row> client_rows();
 [[nodiscard]] std::span<const call_row> cluster_rows();
 [[nodiscard]] std::span<const call_row> fetch_rows();
 [[nodiscard]] std::span<const call_row> group_rows();

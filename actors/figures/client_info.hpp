@@ -5,9 +5,35 @@
 #include "storage/model/types.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 namespace waybill {
+
+struct connection_traffic {
+  std::uint64_t received_bytes = 0, sent_bytes = 0;
+  double receive_rate = 0, send_rate = 0; ///< bytes a second
+};
+
+/// An open AMQP channel.
+struct channel_info {
+  std::uint16_t number = 0;
+  std::uint32_t consumers = 0;
+  std::uint32_t prefetch = 0, shared_prefetch = 0; ///< 0: no limit
+  std::uint64_t unacked = 0;
+  bool confirms = false, is_transactional = false;
+  friend bool operator==(const channel_info&, const channel_info&) = default;
+};
+
+/// What only an AMQP connection has.
+struct amqp_connection_info {
+  std::string name, vhost; ///< `connection_name`; empty: the client gave none
+  bool is_blocked = false;
+  std::uint32_t channel_count = 0;
+  std::vector<channel_info> channels{}; ///< in an answer, only if they were requested
+  friend bool operator==(const amqp_connection_info&, const amqp_connection_info&) = default;
+};
 
 struct connection_info {
   std::string protocol; ///< one of `edge_protocol_names`
@@ -19,6 +45,10 @@ struct connection_info {
   wall_time opened{};
   std::uint64_t id = 0;        ///< unique within the node's process
   std::uint32_t consumers = 0; ///< its subscriptions
+  std::uint16_t port = 0;      ///< the client's; 0: it has none
+  bool can_close = false;
+  std::optional<connection_traffic> traffic{}; ///< none: it is not counted
+  std::optional<amqp_connection_info> amqp{};
 };
 
 /// The consumers of one group that have the same name. The node of a connection knows the
@@ -31,6 +61,9 @@ struct consumer_info {
   std::uint64_t unacked = 0;
   wall_time unacked_since{}; ///< the clock's epoch: nothing is unacknowledged
   bool is_silent = false;    ///< a lease has expired, and it has sent nothing since
+  /// Of a member of one of Kafka's groups: its assignment, and the group's state in Kafka's words.
+  std::vector<std::uint32_t> partitions{};
+  std::string group_state{};
 };
 
 } // namespace waybill

@@ -18,8 +18,11 @@ bool matches_any(const std::string& pattern, std::initializer_list<std::string_v
 } // namespace
 
 void merge_consumer(consumer_info& to, const consumer_info& other) {
-  if (to.subscriptions == 0)
+  if (to.subscriptions == 0) {
     to.connection = other.connection;
+    to.partitions = other.partitions;
+    to.group_state = other.group_state;
+  }
   to.subscriptions += other.subscriptions;
   to.prefetch += other.prefetch;
   to.unacked += other.unacked;
@@ -29,11 +32,15 @@ void merge_consumer(consumer_info& to, const consumer_info& other) {
 
 group_part connections_for(const group_wish& request, std::vector<connection_info> all) {
   std::erase_if(all, [&request](const connection_info& each) {
-    return !matches_any(request.pattern, {each.user, each.address, each.client, each.protocol});
+    const auto name = each.amqp ? std::string_view{each.amqp->name} : std::string_view{};
+    return (request.wants_channels && !each.amqp) ||
+           !matches_any(request.pattern,
+                        {each.user, each.address, each.client, name, each.protocol});
   });
+  const auto most = request.wants_channels ? amqp_connection_rows_max : client_rows_max;
   group_part part;
-  part.is_truncated = all.size() > client_rows_max;
-  all.resize(std::min(all.size(), client_rows_max));
+  part.is_truncated = all.size() > most;
+  all.resize(std::min(all.size(), most));
   part.connections = std::move(all);
   return part;
 }

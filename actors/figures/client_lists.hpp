@@ -8,11 +8,13 @@ namespace waybill {
 
 /// Rows in one node's answer.
 inline constexpr std::size_t client_rows_max = 2'000;
+/// The same for `group_wish::wants_channels`. Monitors count the rows.
+inline constexpr std::size_t amqp_connection_rows_max = 20'000, channel_rows_max = 100'000;
 
 /// Adds what another node or partition knows of the same consumer.
 void merge_consumer(consumer_info& to, const consumer_info& other);
 
-/// The oldest connections whose user, address, client or protocol match the request.
+/// The oldest connections whose user, address, client, name or protocol match the request.
 [[nodiscard]] group_part connections_for(const group_wish& request,
                                          std::vector<connection_info> all);
 /// Merges the node's subscriptions with the unacknowledged messages of the partitions it leads.

@@ -3,12 +3,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace waybill {
 
 namespace {
 
 constexpr std::size_t client_text_bytes_max = 200;
+constexpr std::chrono::seconds traffic_sample_interval{2};
 
 } // namespace
 
@@ -23,6 +25,48 @@ std::vector<connection_info> connection_registry::connections() const {
   return all;
 }
 
+void connection_registry::add_traffic(std::vector<connection_info>& to, wall_time now) {
+  for (auto& each : to) {
+    const std::lock_guard lock{guard_}; // no loop waits for more than one system call
+    const auto found = entries_.find(each.id);
+    if (found == entries_.end() || !found->second.controls.count_bytes)
+      continue;
+    auto& known = found->second;
+    const auto bytes = known.controls.count_bytes();
+    if (!bytes)
+      continue;
+    const auto [received, sent] = *bytes;
+    if (now - known.newer.at >= traffic_sample_interval)
+      known.older = std::exchange(known.newer, {now, received, sent});
+    const auto seconds = std::max(std::chrono::duration<double>(now - known.older.at).count(), 1.0);
+    each.traffic = {received, sent, static_cast<double>(received - known.older.received) / seconds,
+                    static_cast<double>(sent - known.older.sent) / seconds};
+  }
+}
+
+bool connection_registry::add_channels(std::vector<connection_info>& to, std::size_t most) const {
+  const std::lock_guard lock{guard_};
+  for (auto& each : to)
+    if (const auto found = entries_.find(each.id); found != entries_.end() && each.amqp) {
+      if (found->second.channels.size() > most)
+        return false;
+      each.amqp->channels = found->second.channels;
+      most -= each.amqp->channels.size();
+    }
+  return true;
+}
+
+std::optional<connection_info> connection_registry::close(std::uint64_t id,
+                                                          const std::string& reason) {
+  const std::lock_guard lock{guard_};
+  const auto found = entries_.find(id);
+  if (found == entries_.end())
+    return std::nullopt;
+  if (found->second.controls.close)
+    found->second.controls.close(reason);
+  return found->second.info;
+}
+
 std::vector<consumer_info> connection_registry::consumers() const {
   const std::lock_guard lock{guard_};
   std::vector<consumer_info> all;
@@ -32,7 +76,8 @@ std::vector<consumer_info> connection_registry::consumers() const {
       all.back().connection = each.info;
     }
   for (const auto& [group, each] : members_)
-    all.insert(all.end(), each.listed.begin(), each.listed.end());
+    for (const auto& member : each.listed)
+      all.emplace_back(member).group_state = each.state;
   return all;
 }
 
@@ -42,6 +87,12 @@ void connection_registry::set_members(const std::string& group, group_members me
     members_.erase(group);
   else
     members_[group] = std::move(members);
+}
+
+void connection_registry::set_group_state(const std::string& group, std::string_view state) {
+  const std::lock_guard lock{guard_};
+  if (const auto found = members_.find(group); found != members_.end())
+    found->second.state = state;
 }
 
 std::vector<std::string> connection_registry::groups_with_members(const std::string& topic) const {
@@ -76,12 +127,28 @@ registered_connection::registered_connection(std::shared_ptr<connection_registry
   const std::lock_guard lock{registry_->guard_};
   id_ = ++registry_->last_id_;
   info.id = id_;
-  registry_->entries_.emplace(id_, connection_registry::entry{std::move(info)});
+  const connection_registry::traffic_sample start{info.opened};
+  registry_->entries_.emplace(id_, connection_registry::entry{std::move(info), start, start});
 }
 
 registered_connection::~registered_connection() {
   const std::lock_guard lock{registry_->guard_};
   registry_->entries_.erase(id_);
+}
+
+void registered_connection::set_controls(connection_controls controls) {
+  const std::lock_guard lock{registry_->guard_};
+  auto& own = registry_->entries_.at(id_);
+  own.info.can_close = controls.close != nullptr;
+  own.controls = std::move(controls);
+}
+
+void registered_connection::set_amqp(amqp_connection_info amqp) {
+  amqp.channel_count = static_cast<std::uint32_t>(amqp.channels.size());
+  const std::lock_guard lock{registry_->guard_};
+  auto& own = registry_->entries_.at(id_);
+  own.channels = std::exchange(amqp.channels, {});
+  own.info.amqp = std::move(amqp);
 }
 
 void registered_connection::subscribe(std::uint64_t key, consumer_info consumer) {

@@ -88,6 +88,7 @@ struct node_facts {
   std::vector<flow_point> flow{};     ///< ascending
   std::optional<edge_counts> edges{}; ///< none: the node runs an older release
   std::optional<node_usage> usage{};  ///< likewise
+  std::uint64_t memory_bytes_max = 0; ///< `memory.bytes-max` in effect; 0: likewise
 };
 
 /// A type of its own, because CAF leaves an `alarm_report` out when it writes a message.
@@ -111,6 +112,12 @@ struct node_summary {
 
 // ---- Requests to all nodes ----------------------------------------------------------------------
 
+struct connection_closing {
+  std::string node;
+  std::uint64_t id = 0;
+  std::string reason{}; ///< for the client, where its protocol has room
+};
+
 struct group_wish {
   enum class kind : std::uint8_t { fine_series, coarse_series, reasons };
   enum class subject : std::uint8_t { group, topic, node, connections, consumers };
@@ -124,6 +131,10 @@ struct group_wish {
   subject about = subject::group;
   std::string topic_name{}; ///< for consumers; empty, like `group`: all
   std::string pattern{};    ///< for connections and consumers; empty: all
+  /// For connections: only those of AMQP, more of them, and with their channels.
+  bool wants_channels = false;
+  /// For connections: that node closes this one, and lists no other.
+  std::optional<connection_closing> close{};
 };
 
 /// A group, summed over some partitions. A point holds until the next one.
@@ -167,7 +178,8 @@ struct group_part {
   std::vector<node_point> node_points{}; ///< ascending
   std::vector<connection_info> connections{};
   std::vector<consumer_info> consumers{};
-  bool is_truncated = false; ///< the node has more connections or consumers
+  bool is_truncated = false;  ///< the node has more connections or consumers
+  bool knows_closing = false; ///< as `knows_subject`
 };
 
 } // namespace waybill
@@ -184,14 +196,18 @@ struct group_part {
   X(gateway_counts, 7)                                                                             \
   X(edge_counts, 3)                                                                                \
   X(node_usage, 3)                                                                                 \
-  X(node_facts, 6, 4)                                                                              \
+  X(node_facts, 7, 4, 6)                                                                           \
   X(alarm_copy, 10)                                                                                \
   X(alarm_summary, 4)                                                                              \
   X(node_summary, 6)                                                                               \
-  X(group_wish, 7, 4)                                                                              \
+  X(connection_closing, 3)                                                                         \
+  X(group_wish, 9, 4, 7)                                                                           \
   X(series_point, 7)                                                                               \
   X(reason_count, 6)                                                                               \
   X(node_point, 7)                                                                                 \
-  X(connection_info, 9)                                                                            \
-  X(consumer_info, 9)                                                                              \
-  X(group_part, 12, 7)
+  X(connection_traffic, 4)                                                                         \
+  X(channel_info, 7)                                                                               \
+  X(amqp_connection_info, 5)                                                                       \
+  X(connection_info, 13, 9, 9)                                                                     \
+  X(consumer_info, 11, 9, 9)                                                                       \
+  X(group_part, 13, 7, 12)

@@ -231,6 +231,17 @@ struct node::impl {
     return {};
   }
 
+  [[nodiscard]] std::vector<std::pair<std::string, std::uint16_t>> listener_ports() const {
+    std::vector<std::pair<std::string, std::uint16_t>> all{
+        {"amqp", server->port("amqp.listen")},
+        {"amqp/ssl", server->port("amqp.tls-listen")},
+        {"kafka", server->port("kafka.listen")},
+        {"waybill", server->port("net.listen")},
+        {"http", front->address().value_or(listen_address{}).port}};
+    std::erase_if(all, [](const auto& each) { return each.second == 0; });
+    return all;
+  }
+
   [[nodiscard]] api::node_parts parts_for_api() const {
     const auto& settings = config.values();
     const auto access = closed->access();
@@ -243,7 +254,9 @@ struct node::impl {
             .is_clustered = context->cluster.is_clustered,
             .takes_plain = access.takes_plain,
             .only_looks = settings.http.access != "all",
-            .shows_bodies = settings.http.bodies};
+            .shows_bodies = settings.http.bodies,
+            .listeners = listener_ports(),
+            .keys = closed->keys()};
   }
 
   /// For callers that have no other way to notice that the node has ended.

@@ -44,7 +44,7 @@ add_library(waybill_commands STATIC
   dlq/dlq.cpp dlq/letter_moves.cpp
   export/export.cpp export/import.cpp
   group/backlog.cpp group/group.cpp group/group_seek.cpp group/why_text.cpp
-  node/node.cpp node/node_can_stop.cpp node/partition.cpp node/partition_moves.cpp node/rebalance.cpp
+  node/connection.cpp node/node.cpp node/node_can_stop.cpp node/partition.cpp node/partition_moves.cpp node/rebalance.cpp
   publish/input_options.cpp publish/line_sender.cpp publish/other_input.cpp publish/publish.cpp
   publish/preparing.cpp publish/publish_options.cpp
   restore/commands.cpp restore/definitions.cpp restore/catalog_as_of.cpp restore/from_archive.cpp restore/from_cluster.cpp

@@ -134,38 +134,29 @@ std::unique_ptr<command_spec> all_commands(context& c) {
   app.parser().fallthrough(); // --server and --json may stand anywhere
   app.require_subcommand(1);
   add_global_options(app, c);
-  add_topic_commands(app, c);
-  add_publish_command(app, c);
-  add_consume_command(app, c);
-  add_browse_command(app, c);
-  add_export_command(app, c);
-  add_import_command(app, c);
-  add_copy_command(app, c);
-  add_group_commands(app, c);
-  add_dlq_commands(app, c);
-  add_trash_commands(app, c);
-  add_transaction_commands(app, c);
-  add_relay_command(app, c);
-  add_outbox_commands(app, c);
-  add_inbox_commands(app, c);
-  add_amqp_commands(app, c);
-  add_definition_commands(app, c);
-  add_audit_command(app, c);
-  add_verify_command(app, c);
-  add_lost_command(app, c);
-  add_trace_command(app, c);
-  add_alarms_command(app, c);
-  add_backup_commands(app, c);
-  add_bench_commands(app, c);
-  add_user_commands(app, c);
-  add_login_commands(app, c);
-  add_certs_commands(app, c);
-  add_node_commands(app, c);
-  add_partition_commands(app, c);
-  add_rebalance_command(app, c);
-  add_cluster_commands(app, c);
-  add_restore_command(app, c);
-  add_help_command(app, c);
+  const auto task = [&app, &c](const std::string& title,
+                               std::initializer_list<void (*)(command_spec&, context&)> adders) {
+    for (const auto add : adders)
+      add(app, c);
+    for (auto* const each : app.parser().get_subcommands([](const CLI::App*) { return true; }))
+      if (each->get_group() == app.parser().get_group())
+        each->group("Commands " + title);
+  };
+  task("to send and receive",
+       {add_publish_command, add_consume_command, add_browse_command, add_transaction_commands});
+  task("to define topics, groups and queues",
+       {add_topic_commands, add_group_commands, add_amqp_commands, add_definition_commands});
+  task("to watch and repair",
+       {add_alarms_command, add_connection_commands, add_dlq_commands, add_trash_commands});
+  task("to prove that nothing is missing",
+       {add_audit_command, add_verify_command, add_trace_command, add_lost_command});
+  task("to move and back up messages", {add_export_command, add_import_command, add_copy_command,
+                                        add_backup_commands, add_restore_command});
+  task("to work with a database", {add_relay_command, add_outbox_commands, add_inbox_commands});
+  task("to control access", {add_user_commands, add_login_commands, add_certs_commands});
+  task("to run a cluster",
+       {add_cluster_commands, add_node_commands, add_partition_commands, add_rebalance_command});
+  task("to measure and get help", {add_bench_commands, add_help_command});
   return program;
 }
 

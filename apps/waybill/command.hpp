@@ -127,6 +127,7 @@ void add_user_views(command_spec& user, context& c); ///< of `user`: the command
 void add_login_commands(command_spec& app, context& c);
 void add_certs_commands(command_spec& app, context& c);
 void add_node_commands(command_spec& app, context& c);
+void add_connection_commands(command_spec& app, context& c);
 void add_partition_commands(command_spec& app, context& c);
 void add_rebalance_command(command_spec& app, context& c);
 void add_relay_command(command_spec& app, context& c);

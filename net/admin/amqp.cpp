@@ -1,6 +1,7 @@
 // Turns requests into definitions, and the node's list of definitions into views.
 #include "net/admin/amqp.hpp"
 
+#include "net/admin/amqp_queues.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/admin/definitions/apply.hpp"
 #include "net/admin/definitions/document.hpp"
@@ -57,11 +58,9 @@ WAYBILL_TABLE(amqp_deleted, "AmqpDeleted", "",
               });
 
 void add_amqp_schemas(schema_set& to) {
-  to.add<amqp_exchange_info, amqp_queue_info, amqp_vhost_view, amqp_policy_view, amqp_binding_view,
-         amqp_declared, amqp_deleted>();
+  to.add<amqp_exchange_info, counted_amqp_queue, amqp_queue_details, amqp_vhost_view,
+         amqp_policy_view, amqp_binding_view, amqp_declared, amqp_deleted>();
 }
-
-namespace {
 
 client_error amqp_not_found(const std::string& what, std::string_view list_command) {
   return client_error{{ec::not_found, "there is no " + what +
@@ -69,7 +68,6 @@ client_error amqp_not_found(const std::string& what, std::string_view list_comma
                                           std::string{list_command} + "`"}};
 }
 
-/// @param vhost empty: all
 model::amqp_definitions granted_in(admin_api& cluster, const std::string& vhost) {
   auto all = granted_amqp(cluster);
   if (vhost.empty())
@@ -80,37 +78,12 @@ model::amqp_definitions granted_in(admin_api& cluster, const std::string& vhost)
   return all;
 }
 
-template <class Definition>
-bool has_definition(const std::vector<Definition>& all, const std::string& name) {
-  return std::ranges::find(all, name, &Definition::name) != all.end();
-}
-
-template <class Info>
-std::vector<Info> by_vhost_and_name(std::vector<Info> all) {
-  std::ranges::sort(all, {}, [](const Info& each) { return std::tie(each.vhost, each.name); });
-  return all;
-}
-
-std::string table_from_text(const std::string& text, const std::string& name) {
-  try {
-    return arguments_table(parse_document(text), name);
-  } catch (const client_error& e) {
-    throw usage_error{name + " must be a JSON object that AMQP can hold: " + e.what()};
-  }
-}
-
-/// One client's odd arguments must not break the list for all.
 raw_json table_view(std::string_view table) {
   try {
     return {arguments_json(table)};
   } catch (const client_error&) {
     return {};
   }
-}
-
-amqp_vhost_view vhost_view(const std::string& name, const model::amqp_definitions& all) {
-  const auto queues = std::ranges::count(all.queues, name, &model::queue_definition::vhost);
-  return {name, static_cast<std::uint64_t>(queues), amqp::topic_prefix_of(name)};
 }
 
 amqp_policy_view policy_view(const model::amqp_policy_definition& policy,
@@ -143,6 +116,38 @@ amqp_binding_view binding_view(const model::binding_definition& binding) {
     view.arguments = table_view(amqp::without_field(binding.arguments, amqp::topic_argument));
   }
   return view;
+}
+
+amqp_queue_info queue_view(const model::queue_definition& queue, std::uint32_t bindings) {
+  return {queue.name,      queue.topic,       bindings,
+          queue.exclusive, queue.auto_delete, amqp::shown_arguments(queue.arguments),
+          queue.vhost,     queue.policy};
+}
+
+namespace {
+
+template <class Definition>
+bool has_definition(const std::vector<Definition>& all, const std::string& name) {
+  return std::ranges::find(all, name, &Definition::name) != all.end();
+}
+
+template <class Info>
+std::vector<Info> by_vhost_and_name(std::vector<Info> all) {
+  std::ranges::sort(all, {}, [](const Info& each) { return std::tie(each.vhost, each.name); });
+  return all;
+}
+
+std::string table_from_text(const std::string& text, const std::string& name) {
+  try {
+    return arguments_table(parse_document(text), name);
+  } catch (const client_error& e) {
+    throw usage_error{name + " must be a JSON object that AMQP can hold: " + e.what()};
+  }
+}
+
+amqp_vhost_view vhost_view(const std::string& name, const model::amqp_definitions& all) {
+  const auto queues = std::ranges::count(all.queues, name, &model::queue_definition::vhost);
+  return {name, static_cast<std::uint64_t>(queues), amqp::topic_prefix_of(name)};
 }
 
 model::binding_definition binding_from(const amqp_binding_request& request) {
@@ -226,8 +231,7 @@ std::vector<amqp_queue_info> list_queues(admin_api& cluster, const amqp_selectio
   std::vector<amqp_queue_info> found;
   found.reserve(all.queues.size());
   for (const auto& each : all.queues)
-    found.push_back({each.name, each.topic, bindings[each.name], each.exclusive, each.auto_delete,
-                     amqp::shown_arguments(each.arguments), each.vhost, each.policy});
+    found.push_back(queue_view(each, bindings[each.name]));
   return by_vhost_and_name(std::move(found));
 }
 

@@ -40,6 +40,17 @@ struct amqp_deleted {
 };
 WAYBILL_HAS_TABLE(amqp_deleted);
 
+/// @param vhost empty: all
+[[nodiscard]] model::amqp_definitions granted_in(admin_api& cluster, const std::string& vhost);
+[[nodiscard]] client_error amqp_not_found(const std::string& what, std::string_view list_command);
+/// Null if JSON cannot hold it: one client's odd arguments must not break a list for all.
+[[nodiscard]] raw_json table_view(std::string_view table);
+[[nodiscard]] amqp_policy_view policy_view(const model::amqp_policy_definition& policy,
+                                           const model::amqp_definitions& all);
+[[nodiscard]] amqp_binding_view binding_view(const model::binding_definition& binding);
+[[nodiscard]] amqp_queue_info queue_view(const model::queue_definition& queue,
+                                         std::uint32_t bindings);
+
 [[nodiscard]] std::vector<amqp_vhost_view> list_vhosts(admin_api& cluster);
 [[nodiscard]] std::vector<amqp_policy_view> list_policies(admin_api& cluster,
                                                           const amqp_selection& only);

@@ -11,6 +11,10 @@ struct node_alarm {
   std::string_view node;
 };
 WAYBILL_HAS_TABLE(node_alarm);
+/// The name with which an alarm's subject begins, as in `orders#0, group billing`.
+[[nodiscard]] inline std::string topic_in_subject(const std::string& subject) {
+  return subject.substr(0, subject.find_first_of("#,"));
+}
 /// The backups and standbys that have reported to the cluster.
 [[nodiscard]] std::vector<backup_status> list_backups(admin_api& cluster);
 [[nodiscard]] json backup_json(const backup_status& backup);

@@ -11,9 +11,12 @@ namespace {
 struct topic_group {
   std::string_view topic;
   const group_info* group = nullptr;
+  std::optional<kafka_group_view> kafka{};
 };
-WAYBILL_TABLE(topic_group, "GroupDetails", "",
-              {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*")});
+WAYBILL_TABLE(
+    topic_group, "GroupDetails", "",
+    {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*"),
+     WAYBILL_JSON(kafka, "kafka", "For a group of the kind `offsets`; not in lists").or_absent()});
 
 struct topic_finding {
   std::string_view topic, group;
@@ -57,11 +60,13 @@ WAYBILL_TABLE(deleted_group, "DeleteGroupAnswer", "",
 } // namespace
 
 void add_group_schemas(schema_set& to) {
-  to.add<topic_group, topic_finding, seen_drops, deleted_group>();
+  to.add<topic_group, topic_finding, seen_drops, deleted_group, kafka_group_view,
+         model::group_member, closed_connection>();
 }
 
-json group_json(const std::string& topic, const group_info& group) {
-  return json_of(topic_group{topic, &group});
+json group_json(const std::string& topic, const group_info& group,
+                std::optional<kafka_group_view> kafka) {
+  return json_of(topic_group{topic, &group, std::move(kafka)});
 }
 
 group_info find_group(admin_api& depot, const std::string& topic, const std::string& group) {

@@ -1,11 +1,12 @@
 // Groups: as JSON, and the calls about one of them.
 #pragma once
 
-#include "net/admin/operation.hpp"
+#include "net/admin/clients.hpp"
 
 namespace waybill::admin {
 
-[[nodiscard]] json group_json(const std::string& topic, const group_info& group);
+[[nodiscard]] json group_json(const std::string& topic, const group_info& group,
+                              std::optional<kafka_group_view> kafka = {});
 [[nodiscard]] json why_json(const std::string& topic, const std::string& group,
                             const group_finding& f);
 

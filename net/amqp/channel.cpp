@@ -387,6 +387,16 @@ void channel::flush() {
     wake_worker();
 }
 
+channel_info channel::describe() const {
+  return {scope_.number,
+          consuming_.consumer_count(),
+          consuming_.prefetch(),
+          consuming_.shared_prefetch(),
+          consuming_.unacked_count(),
+          publishing_.is_confirming(),
+          scope_.is_transactional};
+}
+
 void channel::tick(milliseconds now) { consuming_.tick(now); }
 
 } // namespace waybill::amqp

@@ -3,6 +3,7 @@
 // On the loop. Source: docs/amqp.md.
 #pragma once
 
+#include "actors/figures/client_info.hpp"
 #include "net/amqp/consuming.hpp"
 #include "net/amqp/declaring.hpp"
 #include "net/amqp/publishing.hpp"
@@ -27,6 +28,7 @@ public:
     return worker_.is_running() ? 0 : publishing_.gathered_bytes();
   }
   void tick(milliseconds now);
+  [[nodiscard]] channel_info describe() const;
   /// The connection ends. The frames that have come are still served, unless it has failed.
   void end(leaving how);
 

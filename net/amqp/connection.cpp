@@ -1,6 +1,8 @@
 // An open connection: frames to their channels, back-pressure, heartbeats, and its end.
 #include "net/amqp/connection.hpp"
 
+#include "actors/figures/connection_registry.hpp"
+
 namespace waybill::amqp {
 
 namespace {
@@ -275,6 +277,18 @@ void connection::watch_line(milliseconds now) {
     frame_writer{client_.out(), frame_type::heartbeat, 0}.bytes({});
 }
 
+void connection::update_listing(milliseconds now) {
+  listed_at_ = now;
+  amqp_connection_info current{listed_.name, client_.vhost, is_blocked_};
+  for (const auto& [number, each] : channels_)
+    current.channels.push_back(each->describe());
+  auto* const listing = client_.user().listing();
+  if (listing == nullptr || current == listed_)
+    return;
+  listed_ = current;
+  listing->set_amqp(std::move(current));
+}
+
 void connection::tick() {
   const auto now = client_.all.on().now();
   for (const auto& [number, each] : channels_)
@@ -283,6 +297,8 @@ void connection::tick() {
     tell_blocked(now);
     watch_withheld(now);
     watch_vhost();
+    if (now - listed_at_ >= std::chrono::seconds{1})
+      update_listing(now);
   }
   if (state_ == state::open || state_ == state::closing)
     watch_line(now);
@@ -313,9 +329,9 @@ void connection::close_for_fault() {
   end_channels(what.consumers);
 }
 
-void connection::stop() {
+void connection::force_close(std::string reason) {
   if (!client_.failed)
-    client_.failed = {{reply::connection_forced, "the node is stopping: connect to another one"}};
+    client_.failed = {{reply::connection_forced, std::move(reason)}};
   client_.wake();
 }
 

@@ -37,7 +37,9 @@ public:
   /// Call a few times a second.
   void tick();
   /// Closes with 320, since the node stops.
-  void stop();
+  void stop() { force_close("the node is stopping: connect to another one"); }
+  /// Closes with 320.
+  void force_close(std::string reason);
   /// The socket may be closed.
   [[nodiscard]] bool is_over() const;
 
@@ -81,6 +83,8 @@ private:
   void tell_blocked(milliseconds now);
   void watch_withheld(milliseconds now);
   void watch_line(milliseconds now);
+  /// Updates the node's list of connections.
+  void update_listing(milliseconds now);
 
   client_scope client_;
   counted_one counted_{client_.all.metrics().connections};
@@ -93,6 +97,8 @@ private:
   std::map<channel_number, std::unique_ptr<channel>> channels_;
   std::deque<channel_number> starved_;  ///< channels that wait for room, the longest first
   std::set<channel_number> is_starved_; ///< the same ones
+  amqp_connection_info listed_;
+  milliseconds listed_at_{};
   read_mark read_;
   milliseconds heard_at_, wrote_at_;
   milliseconds ticked_at_{};

@@ -8,6 +8,7 @@ namespace waybill::amqp {
 namespace {
 
 constexpr std::size_t client_name_bytes = 100;
+constexpr std::size_t connection_name_bytes = 200;
 
 std::string server_properties(const broker& all) {
   table_builder capabilities;
@@ -122,6 +123,7 @@ void connection::finish_opening() {
   frame_writer{client_.out(), 0, id::connection_open_ok}.short_text({});
   state_ = state::open;
   client_.socket->set_established();
+  update_listing(client_.all.on().now());
 }
 
 void connection::watch_vhost() {
@@ -140,6 +142,7 @@ void connection::start(const connection_start_ok& what) {
   // for its time, and would stand still otherwise.
   client_.prefetch_is_retroactive =
       find_text(about, "product") == "py-amqp" && client_.all.settings.product != "RabbitMQ";
+  listed_.name = find_text(about, "connection_name").value_or("").substr(0, connection_name_bytes);
   hears_of_blocks_ = is_capable(about, "connection.blocked");
   const pending<result<void>> answer{client_.all.on()};
   if (const auto given = credentials_of(what)) {

@@ -37,6 +37,12 @@ public:
   /// A message waits for room in the output alone.
   [[nodiscard]] bool waits_for_room() const { return waits_for_room_; }
   void tick(milliseconds now);
+  [[nodiscard]] std::uint32_t consumer_count() const {
+    return static_cast<std::uint32_t>(consumers_.size());
+  }
+  [[nodiscard]] std::uint32_t prefetch() const { return prefetch_; }
+  [[nodiscard]] std::uint32_t shared_prefetch() const { return shared_prefetch_; }
+  [[nodiscard]] std::uint64_t unacked_count() const { return unacked_.size(); }
   /// Ends every subscription. @returns the queues that had consumers
   std::vector<queue_ptr> close(leaving how);
 

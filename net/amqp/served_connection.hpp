@@ -17,6 +17,7 @@ public:
 
 private:
   [[nodiscard]] kj::Promise<void> serve_protocol() override;
+  void force_close(const std::string& reason) override { link_->force_close(reason); }
   [[nodiscard]] kj::Promise<void> read();
   void make_room(std::size_t needed);
   void wake();

@@ -5,6 +5,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace waybill {
 class figures_board;
@@ -14,6 +15,10 @@ class user_store;
 
 namespace waybill::frontend {
 class request_dispatcher;
+}
+
+namespace waybill::tls {
+class key_ring;
 }
 
 namespace waybill::api {
@@ -30,6 +35,9 @@ struct node_parts {
   bool takes_plain = false; ///< from other machines too
   bool only_looks = false;  ///< `http.access = look`
   bool shows_bodies = true; ///< `http.bodies`
+  /// The port of each listener, by RabbitMQ's name of its protocol.
+  std::vector<std::pair<std::string, std::uint16_t>> listeners{};
+  std::shared_ptr<const tls::key_ring> keys{};
 };
 
 } // namespace waybill::api

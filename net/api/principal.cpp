@@ -50,8 +50,13 @@ void principal::require(const need& what) {
 
 std::shared_ptr<registered_connection> principal::list_as(std::string client) const {
   return std::make_shared<registered_connection>(
-      node_.metrics.clients, connection_info{"http", who().user, std::string{to_string(who().by)},
-                                             login_.address, std::move(client), login_.has_tls});
+      node_.metrics.clients, connection_info{.protocol = "http",
+                                             .user = who().user,
+                                             .login = std::string{to_string(who().by)},
+                                             .address = login_.address,
+                                             .client = std::move(client),
+                                             .has_tls = login_.has_tls,
+                                             .port = login_.port});
 }
 
 admin_api& principal::administration() {

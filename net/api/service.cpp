@@ -1,6 +1,7 @@
 // The way of a request: route, login, lane, endpoint, answer.
 #include "net/api/service.hpp"
 
+#include "actors/figures/connection_registry.hpp"
 #include "net/api/credentials.hpp"
 #include "net/api/export.hpp"
 #include "net/api/live.hpp"
@@ -194,7 +195,7 @@ struct service::impl {
               const std::function<void(const client_login&)>& go_on) const {
     node.logins.log_in(login_of(*what), [what, then, go_on](const login_outcome& outcome) {
       if (const auto* who = std::get_if<identity>(&outcome))
-        go_on(client_login{*who, what->from.address, what->from.has_tls});
+        go_on(client_login{*who, what->from.address, what->from.has_tls, what->from.port});
       else
         then(refusal_of(std::get<login_refused>(outcome)));
     });
@@ -343,7 +344,11 @@ struct service::impl {
     for (const auto& each : watched)
       read(live_news::link_of(each), as, lane::board);
     const auto listed = c.by()->list_as(c.request().is_websocket() ? "WebSocket" : "event stream");
-    const auto more = feed_of(lane::board, [news, as, listed](impl& i) {
+    const auto is_closed = std::make_shared<std::atomic<bool>>(false);
+    listed->set_controls({.close = [is_closed](const std::string&) { *is_closed = true; }});
+    const auto more = feed_of(lane::board, [news, as, listed, is_closed](impl& i) {
+      if (*is_closed)
+        throw problem{{ec::stopping, "an operator has closed this connection"}};
       if (const auto why = login_error(i.node, as.who))
         throw problem{401, *why};
       return news->next([&](const std::string& link) { return i.read(link, as, lane::board); },

@@ -63,9 +63,14 @@ result<void> client_context::count_connection(const user& record) {
 void client_context::list_as(std::string name) {
   if (listed_ || is_closed_)
     return;
-  listed_ = std::make_unique<registered_connection>(
-      node().clients(), connection_info{options_.protocol, who().user, visit_.by, address(),
-                                        std::move(name), login_.has_tls});
+  listed_ = std::make_unique<registered_connection>(node().clients(),
+                                                    connection_info{.protocol = options_.protocol,
+                                                                    .user = who().user,
+                                                                    .login = visit_.by,
+                                                                    .address = address(),
+                                                                    .client = std::move(name),
+                                                                    .has_tls = login_.has_tls,
+                                                                    .port = login_.port});
   for (const auto& [number, each] : sessions_)
     if (each->consumer_)
       listed_->subscribe(number, *each->consumer_);

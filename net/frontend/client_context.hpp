@@ -96,6 +96,8 @@ public:
   void on_login_revoked(std::function<void()> then) { login_revoked_ = std::move(then); }
   /// Lists a long request among the node's connections, with its subscriptions.
   void list_as(std::string name);
+  /// Null: the client is not listed.
+  [[nodiscard]] registered_connection* listing() const { return listed_.get(); }
 
   [[nodiscard]] loop& on() const { return loop_; }
   [[nodiscard]] node_services& node() const { return loop_.node(); }

@@ -10,6 +10,7 @@ struct client_login {
   identity who;
   std::string address; ///< in digits; empty: a Unix socket
   bool has_tls = false;
+  std::uint16_t port = 0; ///< the client's; 0: it has none
 };
 
 } // namespace waybill::frontend

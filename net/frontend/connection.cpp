@@ -1,6 +1,7 @@
 // The choice of TLS, the handshake, and the login.
 #include "net/frontend/connection.hpp"
 
+#include "actors/figures/connection_registry.hpp"
 #include "net/watch_for_silence.hpp"
 #include "tls/socket_peer.hpp"
 
@@ -204,7 +205,7 @@ void connection::finish_login(const login_outcome& outcome, milliseconds began,
   const bool has_fitted = who && who->by == identity::kind::password;
   spare_until(has_fitted ? loop_.now() + opening_takes : milliseconds{0});
   if (who)
-    return then(enter({*who, address(), is_secured_}, std::move(options)));
+    return then(enter({*who, address(), is_secured_, stream_.origin().port}, std::move(options)));
   const auto& why = std::get<login_refused>(outcome);
   if (why.is_guess) // the access log has it
     return loop_.after(std::max(began + login_desk::guess_takes - loop_.now(), milliseconds{0}),
@@ -220,6 +221,16 @@ result<void> connection::enter(client_login login, client_options options) {
     return opened.error();
   client_ = *std::move(opened);
   client_->on_login_revoked([this] { cut(); });
+  // The listing ends in `log_out`, while the socket is still open.
+  const auto close = [this, alive = std::weak_ptr{is_alive_},
+                      post = loop_.make_poster()](const std::string& reason) {
+    post([this, alive, reason] {
+      if (!alive.expired())
+        force_close(reason);
+    });
+  };
+  if (auto* const listing = client_->listing())
+    listing->set_controls({std::bind_front(tls::traffic_of, stream_.socket()), close});
   return {};
 }
 

@@ -71,6 +71,8 @@ public:
 protected:
   /// The protocol itself, once any TLS handshake is done.
   [[nodiscard]] virtual kj::Promise<void> serve_protocol() = 0;
+  /// An operator closes the connection. A protocol that can tell its client why does so.
+  virtual void force_close(const std::string& /*reason*/) { cut(); }
   /// Gives the client a moment to read the last bytes.
   [[nodiscard]] kj::Promise<void> linger();
 

@@ -26,6 +26,7 @@ struct peer {
   std::chrono::milliseconds certificate_lifetime{};
   /// Whether the peer has closed the connection. Any thread, at any time.
   std::function<bool()> has_gone = [] { return false; };
+  std::uint16_t port = 0;
 };
 
 enum class body_is : std::uint8_t {

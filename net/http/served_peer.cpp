@@ -55,7 +55,8 @@ peer served_peer::describe() {
               .is_here = origin.is_local,
               .has_tls = line_.secured() != nullptr,
               .is_private = origin.is_private,
-              .system_user = line_.system_user()};
+              .system_user = line_.system_user(),
+              .port = origin.port};
     known_->has_gone = [socket = socket_] {
       const std::lock_guard lock{socket->guard};
       pollfd watched{socket->number, POLLRDHUP, 0};

@@ -8,11 +8,19 @@ namespace {
 
 constexpr std::size_t listed_members_max = 1'000; ///< of a group, times their topics
 
+std::vector<std::uint32_t> partitions_in(const partition_names& all, const std::string& topic) {
+  std::vector<std::uint32_t> found;
+  for (auto each = all.lower_bound({topic, 0}); each != all.end() && each->first == topic; ++each)
+    found.push_back(static_cast<std::uint32_t>(each->second));
+  return found;
+}
+
 group_members members_to_show(const group_state& state, std::size_t listed_max) {
-  group_members shown{state.member_counts};
+  group_members shown{state.member_counts, {}, phase_name(state.phase)};
   for (const auto& [id, member] : state.members) {
     if (shown.counts.empty() || shown.listed.size() >= listed_max)
       break;
+    const auto assigned = assigned_partitions(member.assignment);
     for (const auto& topic : member.topics())
       if (state.topics.contains(topic) && shown.listed.size() < listed_max)
         shown.listed.push_back(
@@ -20,7 +28,8 @@ group_members members_to_show(const group_state& state, std::size_t listed_max) 
              .group = group_name_of(state.id),
              .name = group_name_of(id),
              .subscriptions = 1,
-             .connection = {"kafka", member.user, {}, member.address, member.client_id}});
+             .connection = {"kafka", member.user, {}, member.address, member.client_id},
+             .partitions = partitions_in(assigned, topic)});
   }
   return shown;
 }
@@ -137,7 +146,9 @@ void group_host::save(const group_ptr& group) {
     return;
   if (group->fence > 0) { // ListGroups also shows the phases that are not recorded
     const std::lock_guard lock{guard_};
-    known_.at(group->key).phase = group->rules->state().phase;
+    const auto phase = group->rules->state().phase;
+    if (std::exchange(known_.at(group->key).phase, phase) != phase)
+      node_.clients()->set_group_state(group_name_of(group->id), phase_name(phase));
   }
   if (!group->is_storing && !group->is_stored())
     home_.spawn(store(group));

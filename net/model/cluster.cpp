@@ -134,7 +134,7 @@ WAYBILL_TABLE(amqp_exchange_info, "AmqpExchange", "",
                   WAYBILL_FIELD(vhost, "vhost", "vhost"),
               });
 
-WAYBILL_TABLE(amqp_queue_info, "AmqpQueue", "",
+WAYBILL_TABLE(amqp_queue_info, "", "",
               {
                   WAYBILL_FIELD(name, "name", "name").as_bytes(model::if_binary::base64_beside),
                   WAYBILL_FIELD(topic, "topic", "topic"),

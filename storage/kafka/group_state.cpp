@@ -178,6 +178,20 @@ topic_names topics_named_in(std::string_view bytes, consumer_bytes kind) {
   return in.good() ? names : topic_names{};
 }
 
+partition_names assigned_partitions(std::string_view assignment) {
+  reader in{assignment, {}};
+  static_cast<void>(in.int16());
+  partition_names all;
+  for (auto left = in.count(); left > 0 && in.good(); --left) {
+    const std::string topic{in.text()};
+    if (!is_valid_name(topic)) // each partition would repeat a name of any length
+      return {};
+    for (auto count = in.count(); count > 0 && in.good(); --count)
+      all.emplace(topic, in.int32());
+  }
+  return in.good() ? all : partition_names{};
+}
+
 partition_names remove_assigned(std::string& assignment, const partition_names& partitions) {
   reader in{assignment, {}};
   writer out{{}};

@@ -22,6 +22,12 @@ using topic_names = std::set<std::string>;
 
 /// The numbers are recorded.
 enum class group_phase : std::uint8_t { empty = 0, preparing = 1, completing = 2, stable = 3 };
+/// As Kafka calls it.
+[[nodiscard]] constexpr std::string_view phase_name(group_phase phase) {
+  constexpr std::string_view names[]{"Empty", "PreparingRebalance", "CompletingRebalance",
+                                     "Stable"};
+  return names[static_cast<std::size_t>(phase)];
+}
 
 /// A protocol with its metadata, or a member's id with its assignment.
 struct named_bytes {
@@ -73,6 +79,8 @@ enum class consumer_bytes : std::uint8_t { subscription, assignment };
                                           consumer_bytes kind = consumer_bytes::subscription);
 
 using partition_names = std::set<std::pair<std::string, std::int32_t>>;
+/// The partitions of a consumer's assignment; none if it is malformed.
+[[nodiscard]] partition_names assigned_partitions(std::string_view assignment);
 /// Removes these partitions from a consumer's assignment. @returns those that it had
 partition_names remove_assigned(std::string& assignment, const partition_names& partitions);
 /// The consumers that read each of the group's topics.

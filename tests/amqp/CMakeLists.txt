@@ -31,6 +31,9 @@ waybill_program_test(amqp_order_on_rabbitmq
 waybill_program_test(amqp_management
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybilld waybill LABELS amqp sanitize-node)
+waybill_program_test(amqp_monitors
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/monitors_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybilld waybill LABELS amqp sanitize-node)
 waybill_program_test(amqp_management_on_rabbitmq
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/gateway/management_test.py --rabbitmq PROGRAMS waybill LABELS amqp)
 waybill_program_test(amqp_move

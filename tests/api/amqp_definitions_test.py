@@ -244,6 +244,27 @@ def a_user_manages_only_its_host(s: Served, channel: Any) -> None:
     seller.refused(403, "not_allowed", "DELETE", "/v1/amqp/vhosts/shop", {"confirm": "shop"})
 
 
+def a_queue_explains_its_settings(s: Served, channel: Any) -> None:
+    name = "report: daily"
+    channel.queue_declare(name, durable=True, arguments={"x-max-length": 5, "x-message-ttl": 900_000})
+    channel.queue_bind(name, "amq.topic", "report.#")
+    for policy, pattern, priority in (("b-wins", "^report", 90), ("c-ties", "daily$", 90), ("a-low", "re", 80), ("d", "^x", 99)):
+        s.api.call("PUT", f"/v1/amqp/policies/{policy}", SHOP | {"confirm": policy},
+                   {"pattern": pattern, "priority": priority, "definition": {"max-length": 9, "message-ttl": 600_000}})
+    found = s.api.get("/v1/amqp/queues/" + urllib.parse.quote(name, safe=""), **SHOP)
+    same("the command agrees", amqp(s, "describe", name), [found])
+    same("the node's policy comes first", [found["policy"], *(each["policy"] for each in found["policies"])],
+         ["b-wins", "b-wins", "c-ties", "a-low"])
+    same("the smaller limit holds", {each["name"]: (each["value"], each["source"]) for each in found["settings"]},
+         {"x-max-length": ("5", "argument"), "x-message-ttl": ("600000", "policy")})
+    same("it has its binding", [(each["source"], each["routing_key"]) for each in found["bindings"]], [("amq.topic", "report.#")])
+    channel.basic_publish("amq.topic", "report.sales", b"1")
+    for counts, wanted in ((False, None), (True, {"ready": 1, "unacked": 0, "consumers": 0, "dead": 0})):
+        rows = s.api.items("/v1/amqp/queues", counts=counts, **SHOP)
+        same("the list has counts on request", [each.get("counts") for each in rows if each["name"] == name], [wanted])
+    fails(s, 1, "there is no queue", "describe", "report")
+
+
 def main() -> None:
     port = free_port()
     with a_node(parse_bin(__doc__), f"--amqp.listen=127.0.0.1:{port}") as s:
@@ -257,7 +278,7 @@ def main() -> None:
                      a_queue_takes_over_a_topic_only_without_limits,
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host,
                      a_new_alternate_exchange_is_bound_before_it_is_used,
-                     an_import_binds_nothing_that_would_drop_messages):
+                     an_import_binds_nothing_that_would_drop_messages, a_queue_explains_its_settings):
             test(s, channel)
             say(f"ok: {test.__name__}")
     described = {each["operationId"] for path in s.api.description.whole["paths"].values() for each in path.values()

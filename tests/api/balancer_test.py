@@ -73,6 +73,7 @@ def haproxy(work: pathlib.Path, to: dict[str, int]) -> Iterator[dict[str, int]]:
     text = "global\n maxconn 200\ndefaults\n mode tcp\n timeout connect 60s\n timeout client 60s\n timeout server 60s\n"
     for name, port in ports.items():
         text += (f"listen {name}\n bind 127.0.0.1:{port}\n tcp-request connection set-src ipv4({CLIENT})\n"
+                 " tcp-request connection set-src-port int(4711)\n"
                  f" server node 127.0.0.1:{to[name]} send-proxy-v2 proxy-v2-options crc32c check inter 60s\n")
     (work / "haproxy.cfg").write_text(text)
     with subprocess.Popen([shutil.which("haproxy") or "/usr/sbin/haproxy", "-db", "-q", "-f", work / "haproxy.cfg"]) as process:
@@ -127,6 +128,8 @@ def the_real_address_counts(b: Balanced) -> None:
     must("also over AMQP", b.amqp_refuses("amqps", "near", near))
     visits = b.s.waybill.objects("user", "show", "far")[0]["visits"]
     must("each protocol's visit has the address", len(visits) >= 3 and {each["from"] for each in visits} == {CLIENT}, visits)
+    listed = b.native(far, "connection", "list", "--match", CLIENT)[1]
+    must("a connection has the client's port", f"{CLIENT}:4711" in listed, listed)
     b.logs(f'"from":"{CLIENT}"')
     must("plain text from another machine is refused", b.amqp_refuses("amqp", "far", far, has_tls=False))
     b.logs(f"a client from {CLIENT} is refused: it connected without TLS")

@@ -54,6 +54,10 @@ def series_and_clients_come_from_all_nodes(three: Three, api: Api) -> None:
     next(frames)
     must("a connection of another node is listed",
          [each["node"] for each in api.items("/v1/connections", match="event stream")] == ["3"])
+    stream, = api.items("/v1/connections", match="event stream")
+    must("its port crosses between nodes", stream["port"] > 0 and stream["closable"], stream)
+    api.call("DELETE", f"/v1/nodes/3/connections/{stream['id']}")
+    until("another node has closed it", lambda: not api.items("/v1/connections", match="event stream"))
     leases: list[str] = []
     while len(leases) < 60:
         taken = three.api("2").call("POST", BILLING + "/take", {"most": 60, "consumer": "web", "wait": "10s"})

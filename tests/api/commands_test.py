@@ -278,6 +278,7 @@ def a_node_alone(s: Served) -> None:
     s.api.refused(400, "bad_argument", "POST", "/v1/cluster/finalize")
     same("finalize", job_lines(s.api, "/v1/cluster/finalize", {"confirm": "finalize"}), s.waybill.objects("cluster", "finalize"))
     s.api.refused(404, "not_found", "POST", "/v1/nodes/nobody/drain")
+    s.api.refused(404, "not_found", "DELETE", "/v1/nodes/nobody/connections/1")
     s.api.refused(403, "not_allowed", "POST", "/v1/nodes/waybill-1/remove")
     s.api.refused(404, "not_found", "POST", "/v1/nodes/nobody/activate")
     s.api.refused(404, "unknown_partition", "POST", "/v1/partitions/seen/9/move", body={"to": ["1"]})

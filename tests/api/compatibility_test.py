@@ -188,6 +188,7 @@ def amqp_definitions(r: Recorder) -> None:
         amqp declare queue jobs --vhost shop --transient
         amqp bind events jobs --routing-key user.* --vhost shop
         amqp bindings
+        amqp describe jobs --vhost shop
         amqp unbind events jobs --routing-key user.* --vhost shop
         amqp delete queue jobs --vhost shop --if-empty
         amqp delete queue unknown --yes
@@ -203,6 +204,7 @@ def amqp_definitions(r: Recorder) -> None:
         PUT /v1/amqp/queues/jobs?vhost=shop {"arguments": {"x-max-priority": 5}}
         POST /v1/amqp/bind?vhost=shop {"source": "events", "destination": "jobs"}
         GET /v1/amqp/bindings
+        GET /v1/amqp/queues/jobs?vhost=shop
         POST /v1/amqp/unbind?vhost=shop {"source": "events", "destination": "jobs"}
         DELETE /v1/amqp/queues/jobs?vhost=shop
         DELETE /v1/amqp/queues/jobs?vhost=shop&confirm=jobs
@@ -365,11 +367,26 @@ def kafka_options(r: Recorder) -> None:
         topic create other --partitioner crc32
         topic set prices --fetch-ignores-times
         topic describe prices
-        group set prices billing --kind offsets""")
+        group set prices billing --kind offsets
+        group describe prices billing""")
     r.ask_all("""
         PUT /v1/topics/rates {"partitioner": "murmur2", "kafka_configs": {"segment.ms": "1000"}}
         PATCH /v1/topics/rates {"fetch_ignores_times": true}
         PATCH /v1/topics/prices/groups/billing {"kind": "leases"}""")
+
+
+def connections(r: Recorder, amqp_port: int) -> None:
+    def next_client() -> bare_amqp.Connection:
+        client = bare_amqp.Connection(amqp_port)
+        r.values["id"] = max(each["id"] for each in r.api.items("/v1/connections", match="amqp"))
+        return client
+
+    clients = [next_client()]
+    r.run("connection list --match amqp")
+    r.run("connection close {node} {id}")
+    clients.append(next_client())
+    r.ask("DELETE /v1/nodes/{node}/connections/{id}")
+    until("both are closed", lambda: not r.api.items("/v1/connections", match="amqp"))
 
 
 def lost_messages(r: Recorder, s: Served) -> None:
@@ -411,6 +428,7 @@ def main() -> None:
                       amqp_definitions, tools, kafka_options):
             cases(r)
         consumer.close()
+        connections(r, amqp_port)
         lost_messages(r, s)
         check_pins("node", r.entries, options)
         must("every case is pinned: run this test with --write", r.entries.keys() == read_pins(FOLDER / "node.txt").keys())

@@ -5,6 +5,7 @@ from typing import Any
 
 from api_client import Description
 from pins import Entry
+from support.help_text import subcommands
 from support.programs import run
 
 BOUNDS = ("minimum", "maximum", "minLength", "maxLength", "minItems", "maxItems", "default")
@@ -36,7 +37,7 @@ def command_help(waybill: pathlib.Path, *words: str) -> dict[str, Entry]:
     options = dict(map(option_facts, help_rows(text, "Options")))
     entry = {"options": {name: facts for names, facts in options.items() for name in names.split(",")
                          if name not in ("-h", "--help")}}
-    commands = [row.split()[0] for row in help_rows(text, "Subcommands")]
+    commands = subcommands(text)
     usage = text.partition("[OPTIONS]")[2].partition("\n")[0].split()
     entry["arguments"] = {str(at): [word] for at, word in enumerate([] if commands else usage, 1)}
     entries = {" ".join(["waybill", *words]): {group: names for group, names in entry.items() if names}}

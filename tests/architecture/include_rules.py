@@ -33,6 +33,7 @@ AMQP_RECORDS = {"storage/amqp/"}
 KAFKA_RECORDS = {"storage/kafka/"}
 # What AMQP and Kafka reach the node through: the frontend, and requests that are plain structs.
 PROTOCOL = STORE | MODEL | {"net/frontend/", "tls/", "actors/admin/protocol_requests.hpp", "actors/admin/topic_requests.hpp",
+                            "actors/figures/client_info.hpp", "actors/figures/connection_registry.hpp",
                             "actors/figures/edge_counters.hpp", "actors/limit_gauge.hpp"}
 
 
@@ -72,8 +73,7 @@ PARTS = {
                               "net/watch_for_silence.hpp", "storage/kafka/record_batch.hpp", "tls/", "actors/", "config/"},
     "net/kafka/rules/": RULES | KAFKA_RECORDS | {"storage/amqp/names.hpp"},
     "net/amqp/rules/": RULES | AMQP_RECORDS,
-    "net/kafka/": PROTOCOL | KAFKA_RECORDS | {"storage/amqp/names.hpp", "actors/figures/connection_registry.hpp",
-                                              "actors/figures/kafka_metrics.hpp"},
+    "net/kafka/": PROTOCOL | KAFKA_RECORDS | {"storage/amqp/names.hpp", "actors/figures/kafka_metrics.hpp"},
     "net/amqp/": PROTOCOL | AMQP_RECORDS | {"actors/coordination/cluster_records.hpp", "actors/coordination/known_topics.hpp",
                                             "actors/figures/amqp_metrics.hpp", "actors/partition_bell.hpp",
                                             "actors/peer_board.hpp", "actors/rules/", "config/limits.hpp"},

@@ -78,7 +78,7 @@ export const amqpScreens: Tests = {
     await sees(row(page, "short"), "^mail all 0 1 max-length=7");
     await picture(scene, "policies-of-a-host");
     await follow(main, "Queues");
-    await sees(row(page, queue), "0 0 0 0 1 x-max-priority=5 short");
+    await sees(row(page, queue), "0 0 0 0 0 0 1 x-max-priority=5 short");
     await picture(scene, "queues-of-a-host");
     await follow(main, queue);
     await sees(card(page, "Settings"), "Length limit 7 messages; then dead-letter Priorities up to 5");

@@ -26,7 +26,7 @@ export async function listening(server: net.Server): Promise<number> {
   return (server.address() as net.AddressInfo).port;
 }
 
-async function freeAddress(): Promise<string> {
+export async function freeAddress(): Promise<string> {
   const server = net.createServer();
   const port = await listening(server);
   await once(server.close(), "close");

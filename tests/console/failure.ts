@@ -27,6 +27,22 @@ export async function fitsPhone(page: Page): Promise<void> {
 export const picture = ({ page, pictures }: Scene, name: string) =>
   page.screenshot({ path: path.join(pictures, `${name}.png`), fullPage: true, caret: "initial" });
 
+/** Leaves pictures in both themes and on a phone, where axe must find nothing. */
+export async function inspect(scene: Scene, name: string): Promise<void> {
+  const { page } = scene;
+  assert.doesNotMatch(await page.locator("body").innerText(), /NaN|undefined|null|\[object/, page.url());
+  await page.getByLabel("Theme").selectOption("light");
+  await settled(page);
+  await picture(scene, name);
+  await axeFindsNothing(page);
+  await page.getByLabel("Theme").selectOption("dark");
+  await picture(scene, `${name}-dark`);
+  await fitsPhone(page);
+  await settled(page);
+  await picture(scene, `${name}-phone-dark`);
+  await axeFindsNothing(page);
+}
+
 let killed = "";
 
 export const failure: Tests = {
@@ -82,18 +98,8 @@ export const failure: Tests = {
       await page.setViewportSize(desk);
       await open(page, depot.origin + link);
       assert.deepEqual(await page.getByRole("alert").allInnerTexts(), [], `${link} tells of no trouble`);
-      assert.doesNotMatch(await page.locator("body").innerText(), /NaN|undefined|null|\[object/, link);
       if (name === "message") await sees(card(page, "Receipt"), "on 2 replicas");
-      await page.getByLabel("Theme").selectOption("light");
-      await settled(page);
-      await picture(scene, name);
-      await axeFindsNothing(page);
-      await page.getByLabel("Theme").selectOption("dark");
-      await picture(scene, `${name}-dark`);
-      await fitsPhone(page);
-      await settled(page);
-      await picture(scene, `${name}-phone-dark`);
-      await axeFindsNothing(page);
+      await inspect(scene, name);
     }
     await press(page, "Menu");
     await toScreen(page, "Audit");

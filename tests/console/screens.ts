@@ -14,9 +14,9 @@ export interface Sample {
   user?: string;
 }
 
-/** By the screen's name. A new address is in here by itself. */
+/** By the screen's name. A new address is in here by itself; the sample has no queue. */
 export function screensOf(sample: Sample): [string, string][] {
-  const screens = Object.entries(addresses).filter(([name]) => name !== "user" || sample.user);
+  const screens = Object.entries(addresses).filter(([name]) => name !== "queue" && (name !== "user" || sample.user));
   return screens.map(([name, pattern]) => {
     const names: Record<string, unknown> = { ...sample, ...(name === "letters" && sample.dead) };
     const link = pattern.replace(/:(\w+)/g, (_, part: string) => String(names[part]));

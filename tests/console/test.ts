@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import path from "node:path";
 import { amqpScreens } from "./amqp";
 import { awkwardTexts } from "./awkward_texts";
+import { brokersTerms } from "./brokers_terms";
 import { desk, launch, mishaps, newPage, open } from "./browser";
 import { optionsOf, programsByDefault, root, run } from "./command";
 import { daily, dailyAlone } from "./daily";
@@ -53,7 +54,7 @@ await run(async () => {
   };
   await Promise.all([
     inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts }),
-    inTurn({ ...doors, ...dailyAlone, ...messageKinds, ...amqpScreens }),
+    inTurn({ ...doors, ...dailyAlone, ...messageKinds, ...amqpScreens, ...brokersTerms }),
   ]);
   await inTurn(failure);
   assert.ok(passed > 0 && failed === 0, `${failed} of ${passed + failed} tests have failed`);

@@ -10,13 +10,13 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
 from support.checks import must, say  # noqa: E402
+from support.help_text import subcommands  # noqa: E402
 from support.programs import parse_bin, run  # noqa: E402
 
 
 def commands(program: Path, *words: str) -> set[str]:
     """Those that have no subcommands themselves."""
-    listed = run(program, *words, "--help").partition("\nSubcommands:\n")[2].partition("\n\n")[0]
-    names = re.findall(r"^  (\S+)", listed, re.MULTILINE)
+    names = subcommands(run(program, *words, "--help"))
     return {each for name in names for each in commands(program, *words, name)} or {" ".join(words)}
 
 

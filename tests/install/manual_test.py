@@ -38,11 +38,11 @@ class Command:
         self.name = " ".join(words)
         text = run(program, *words[1:], "--help")
         self.options, self.commands = {}, []
-        parts = re.split(r"^(Positionals|Options|Subcommands):\n", text, flags=re.MULTILINE)
+        parts = re.split(r"^(Positionals|Options|Subcommands|Commands to .*):\n", text, flags=re.MULTILINE)
         for title, part in zip(parts[1::2], parts[2::2]):
             part = part.split("\n\n")[0]
             for names, says in re.findall(r"^  (\S+)(?:.*\n {20,}| +.*? {2,}|  +)(\S.*)$", part, re.MULTILINE):
-                if title == "Subcommands":
+                if title not in ("Positionals", "Options"):
                     self.commands.append(Command(program, words + [names]))
                 else:
                     for name in names.split(","):

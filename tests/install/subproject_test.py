@@ -58,7 +58,8 @@ class Project:
     def make(self, target: str) -> None:
         # It compiles the whole client library, at a low priority and beside other tests.
         run("ninja", "-C", self.build, target, timeout=800,
-            env=dict(os.environ, CCACHE_BASEDIR=str(self.directory), CCACHE_NOHASHDIR="1"))
+            env=dict(os.environ, CCACHE_BASEDIR=str(self.directory), CCACHE_NOHASHDIR="1",
+                     CCACHE_SLOPPINESS="pch_defines,time_macros"))
 
 
 def nothing_else_comes_along(project: Project) -> None:

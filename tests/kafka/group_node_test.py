@@ -88,6 +88,19 @@ def all_tools_show_one_lag(node: Node) -> None:
         must("HTTP lists the member", [each["consumer"][:5] for each in rows] == ["till-"], rows)
         group = listed_groups(node.kafka)["billing"]
         must("so does DescribeGroups", (group.state, [each.client_id for each in group.members]) == ("Stable", ["till"]))
+        with Member(node.kafka, "billing", "orders", {"client.id": "audit"}) as other:
+            await_shares(2, member, other)
+            shown = node.waybill.objects("group", "describe", "orders", "billing")[0]["kafka"]
+            shares = {each["client_id"]: each["partitions"] for each in shown["members"]}
+            must("each member has its partitions", shares == {"till": member.partitions(), "audit": other.partitions()}, shown)
+            rows = [(each["committed"], each["end"], each["lag"], each["member"].partition("-")[0])
+                    for each in shown["partitions"]]
+            must("each partition has its offsets and its member",
+                 rows == [(4, 10, 6, "till" if shares["till"] == [each] else "audit") for each in (0, 1)], rows)
+            must("HTTP agrees", json.loads(ask_http(HTTP, "/v1/topics/orders/groups/billing")[1])["kafka"] == shown)
+            text = node.waybill.call("group", "describe", "orders", "billing")
+            must("people see Kafka's columns", "State: Stable" in text and "COMMITTED" in text and "UNACKED" not in text, text)
+    until("it is empty", lambda: "State: Empty" in node.waybill.call("group", "describe", "orders", "billing"))
     with contextlib.closing(kafka.KafkaAdminClient(bootstrap_servers=node.kafka)) as admin:
         offsets = {tuple(where): each.offset for where, each in admin.list_consumer_group_offsets("billing").items()}
         must("a lag exporter gets all offsets", offsets == {("orders", 0): 4, ("orders", 1): 4}, offsets)

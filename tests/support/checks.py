@@ -1,4 +1,5 @@
 """Assertions, waiting for a condition, and progress lines."""
+import os
 import sys
 import time
 from collections.abc import Callable
@@ -23,9 +24,12 @@ def until(what: str, find: Callable[[], Any], timeout: float = TIMEOUT,
     """Polls `find`, and returns its first true value. After `timeout` seconds it ends the test, and shows `details()`."""
     deadline = time.monotonic() + timeout
     pause = 0.01
+    programs_cpu = os.times().children_user + os.times().children_system
     while not (found := find()):
         if time.monotonic() > deadline:
             must(f"{what}, within {timeout:g} s", False, details())
-        time.sleep(pause)
+        # A `find` that starts programs would otherwise take most of a processor from the other tests.
+        before, programs_cpu = programs_cpu, os.times().children_user + os.times().children_system
+        time.sleep(pause + min(4 * (programs_cpu - before), 4 * pause))
         pause = min(pause + 0.001, 0.05)
     return found

@@ -15,6 +15,7 @@ from typing import Any
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
 from support.checks import must, say  # noqa: E402
+from support.help_text import subcommands  # noqa: E402
 
 # Each has a usual term: duration, timeout, metrics, active, at most, permanently, requeued, replica, log in.
 UNUSUAL_WORDS = re.compile(
@@ -97,8 +98,7 @@ def help_uses_the_usual_words(cli: programs.CommandLine, binaries: pathlib.Path)
     commands: list[list[str]] = [[]]
     for words in commands:
         text = texts[" ".join(["waybill", *words])] = cli.call(*words, "--help")
-        listed = text.partition("\nSubcommands:\n")[2].partition("\n\n")[0]
-        commands += [[*words, name] for name in re.findall(r"^  (\S+)", listed, re.MULTILINE)]
+        commands += [[*words, name] for name in subcommands(text)]
     must("nested commands are found", "waybill dlq redrive" in texts, list(texts))
     found = {name: match[0] for name, text in texts.items() if (match := UNUSUAL_WORDS.search(programs.in_one_line(text)))}
     must("every help text uses the usual words", not found, found)

@@ -77,6 +77,23 @@ void figures_recorder::sample_node(const board_view& board, const moment& now) {
                   board.disk ? board.disk->free_bytes : 0);
 }
 
+static group_part serve_connections(const group_wish& request, const node_context& node,
+                                    wall_time now) {
+  auto& registry = *node.figures->clients;
+  group_part part;
+  if (!request.close) {
+    part = connections_for(request, registry.connections());
+    registry.add_traffic(part.connections, now);
+    if (request.wants_channels && !registry.add_channels(part.connections, channel_rows_max))
+      part.is_truncated = true;
+  } else if (request.close->node == node.node) {
+    if (auto closed = registry.close(request.close->id, request.close->reason))
+      part.connections.push_back(*std::move(closed));
+  }
+  part.knows_closing = true;
+  return part;
+}
+
 group_part figures_recorder::part_for(const group_wish& wish) {
   const auto& board = *scope_.node->figures;
   group_part part;
@@ -89,7 +106,7 @@ group_part figures_recorder::part_for(const group_wish& wish) {
     part.node_points = history_.points(wish.what);
     break;
   case group_wish::subject::connections:
-    part = connections_for(wish, board.clients->connections());
+    part = serve_connections(wish, *scope_.node, scope_.now().wall);
     break;
   case group_wish::subject::consumers:
     part = consumers_for(wish, board.clients->consumers(), board.view());
@@ -158,6 +175,7 @@ node_facts figures_recorder::facts(const board_view& board) const {
   const auto& node = *scope_.node;
   node_facts made{node.label.version, node.label.http_address, {}, trends_.flow()};
   made.usage = usage_;
+  made.memory_bytes_max = node.bounds.memory.bytes_max;
   made.usage->connections = node.figures->clients->size();
   std::error_code unknown;
   const auto space = std::filesystem::space(node.label.data_dir, unknown);

@@ -51,6 +51,7 @@ const screens: Record<ScreenName, FunctionComponent<Names>> = {
   letters: deferred("Letters"),
   trash: deferred("Trash"),
   queues: deferred("Queues"),
+  queue: deferred("Queue"),
   exchanges: deferred("Exchanges"),
   bindings: deferred("Bindings"),
   policies: deferred("Policies"),

@@ -2,6 +2,7 @@
 #include "apps/waybill/alarms/node_alarms.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
+#include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
@@ -9,6 +10,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <map>
 #include <mutex>
 #include <set>
 #include <thread>
@@ -39,19 +41,21 @@ others have no alarm. With --follow: 0 stopped by a signal; 1 no node answers an
 /// A signal is noticed after so long at the latest.
 constexpr milliseconds ask_alarms_again{500};
 constexpr milliseconds look_for_nodes{5'000};
-constexpr std::size_t detail_max = 1'000;
+constexpr std::size_t detail_max = 1'000, named_queues_max = 10'000;
 
 struct alarms_settings {
   bool follow = false;
 };
 
 /// `node`: empty if there is only one node. `advice`: the advice shown last, which is not repeated.
-std::string alarm_text(const alarm_info& a, const std::string& node, std::string& advice) {
+std::string alarm_text(const alarm_info& a, const std::string& node, std::string& advice,
+                       const std::string& queue) {
   const auto words = [](const std::string& text) { return printable(text, detail_max); };
   const auto head = iso_time(a.raised ? a.since : a.at) + "  " +
                     (a.raised ? words(a.level) : "over") + "  " +
                     (node.empty() ? "" : words(node) + "  ");
-  auto text = words(a.name) + " (" + words(subject_text(a.subject)) + ")";
+  auto text = words(a.name) + " (" +
+              (queue.empty() ? words(subject_text(a.subject)) : "queue " + queue) + ")";
   if (a.raised)
     text += ": " + words(sentence(a.detail)) + (a.advice == advice ? "" : " " + words(a.advice));
   else if (!a.detail.empty())
@@ -63,14 +67,16 @@ std::string alarm_text(const alarm_info& a, const std::string& node, std::string
 /// Prints the alarms of all nodes. Any thread.
 class alarm_printer {
 public:
-  alarm_printer(context& c, bool is_cluster) : c_{c}, is_cluster_{is_cluster} {}
+  alarm_printer(context& c, client& cluster, bool is_cluster)
+      : c_{c}, cluster_{cluster}, is_cluster_{is_cluster} {}
 
   void show(const node_info& node, const std::vector<alarm_info>& alarms) {
     const std::lock_guard lock{mutex_};
     std::string text;
     for (const auto& each : alarms)
       text += c_.json_wanted ? json_line(alarm_json(each, node.name))
-                             : alarm_text(each, is_cluster_ ? node.name : std::string{}, advice_);
+                             : alarm_text(each, is_cluster_ ? node.name : std::string{}, advice_,
+                                          queue_of(each));
     if (!text.empty())
       print(text);
   }
@@ -86,9 +92,21 @@ public:
   }
 
 private:
+  /// Empty: the alarm is not about a queue whose topic has another name.
+  const std::string& queue_of(const alarm_info& alarm) {
+    if (queues_.size() >= named_queues_max)
+      queues_.clear();
+    const auto [found, is_new] = queues_.try_emplace(topic_in_subject(alarm.subject));
+    if (is_new)
+      found->second = queue_text(cluster_, found->first);
+    return found->second;
+  }
+
   context& c_;
+  client& cluster_;
   bool is_cluster_;
-  std::string advice_; ///< of the alarm that was shown last
+  std::map<std::string, std::string> queues_; ///< by topic
+  std::string advice_;                        ///< of the alarm that was shown last
   std::mutex mutex_;
 };
 
@@ -192,7 +210,8 @@ status alarms(context& c, const alarms_settings& s) {
   client depot = c.connect();
   const auto nodes = depot.list_nodes();
   c.as.learn_from(depot);
-  alarm_printer to{c, nodes.size() > 1};
+  auto for_names = c.as.open(c.servers, impatient_options());
+  alarm_printer to{c, for_names, nodes.size() > 1};
   bool any = false, all_answered = true;
   auto told = ask_for_alarms(nodes, c);
   for (auto& each : told) {

@@ -1,5 +1,6 @@
 // Lists exchanges, queues and bindings.
 #include "apps/waybill/amqp/commands.hpp"
+#include "net/admin/amqp_queues.hpp"
 
 namespace waybill::cli {
 
@@ -34,17 +35,76 @@ std::string declared_as(const amqp_queue_info& queue) {
   return words.empty() ? "-" : joined(words, ", ");
 }
 
+std::vector<counted_amqp_queue> counted_if_possible(context& c, client& cluster,
+                                                    const std::vector<amqp_queue_info>& queues) {
+  try {
+    return count_queues(cluster, queues);
+  } catch (const client_error& e) {
+    c.err.note("The counts are not known: " + sentence(e.what()));
+  }
+  std::vector<counted_amqp_queue> all;
+  all.reserve(queues.size());
+  for (const auto& each : queues)
+    all.push_back({each});
+  return all;
+}
+
 status show_queues(context& c, const amqp_selection& only) {
   auto cluster = c.connect();
-  const auto all = list_queues(cluster, only);
+  const auto all = counted_if_possible(c, cluster, list_queues(cluster, only));
   table t{{{"QUEUE"},
-           {"TOPIC", align::left, overlong::stays_whole},
+           {"READY", align::right},
+           {"UNACKED", align::right},
+           {"CONSUMERS", align::right},
+           {"DEAD", align::right, overlong::goes_on, true},
            {"BINDINGS", align::right},
            {"ARGUMENTS"}}};
-  for (const auto& each : all)
-    t.add({amqp_name_text(each.name, each.vhost), amqp_text(each.topic), grouped(each.bindings),
-           declared_as(each)});
+  for (const auto& each : all) {
+    const auto count = [&each](std::uint64_t amqp_queue_counts::*which) {
+      return each.counts ? grouped((*each.counts).*which) : "-";
+    };
+    t.add({amqp_name_text(each.queue.name, each.queue.vhost), count(&amqp_queue_counts::ready),
+           count(&amqp_queue_counts::unacked), count(&amqp_queue_counts::consumers),
+           count(&amqp_queue_counts::dead), grouped(each.queue.bindings), declared_as(each.queue)});
+  }
   return print_views(c, all, t.empty() ? "There are no queues.\n" : t.text());
+}
+
+std::string policies_text(const std::vector<amqp_policy_view>& policies) {
+  if (policies.empty())
+    return "No policy matches it.\n";
+  table t{{{"POLICY"}, {"PATTERN"}, {"PRIORITY", align::right}, {"APPLIES"}, {"DEFINITION"}}};
+  for (const auto& each : policies)
+    t.add({amqp_text(each.policy), amqp_text(each.pattern), std::to_string(each.priority),
+           &each == policies.data() ? "yes" : "no", amqp_table_text(each.definition)});
+  return t.text() + (policies.size() > 1 ? "Of the policies that match, the highest priority "
+                                           "applies, and then the first name.\n"
+                                         : "");
+}
+
+struct queue_choice {
+  std::string name, vhost = "/";
+};
+
+status show_queue(context& c, const queue_choice& which) {
+  auto cluster = c.connect();
+  const auto details = describe_queue(cluster, which.name, which.vhost);
+  table bindings{{{"FROM EXCHANGE"}, {"ROUTING KEY"}, {"ARGUMENTS"}}};
+  bindings.add({"(default)", amqp_text(which.name), "-"});
+  for (const auto& each : details.bindings)
+    bindings.add({amqp_text(each.source),
+                  each.routing_key.empty() ? "(empty)" : amqp_text(each.routing_key),
+                  amqp_table_text(each.arguments)});
+  table settings{{{"SETTING"}, {"IN EFFECT"}, {"FROM"}}};
+  for (const auto& each : details.settings)
+    settings.add({amqp_text(each.name), amqp_text(each.value), each.source});
+  answer(c, json_of(details),
+         "Queue " + amqp_name_text(which.name, which.vhost) + ": " + amqp_text(details.type) +
+             (details.durable ? ", durable" : ", transient") +
+             "\nDeclared: " + declared_as(details.queue) +
+             "\nTopic: " + amqp_text(details.queue.topic) + "\n\n" + bindings.text() + "\n" +
+             (settings.empty() ? "" : settings.text() + "\n") + policies_text(details.policies));
+  return status::done;
 }
 
 status show_bindings(context& c, const amqp_selection& only) {
@@ -86,11 +146,20 @@ void add_amqp_list_commands(command_spec& amqp, context& c) {
                    "Example: waybill amqp exchanges --json");
 
   auto& queues =
-      *amqp.add_subcommand("queues", "List queues with their topic, bindings and arguments");
+      *amqp.add_subcommand("queues", "List queues with their counts, bindings and arguments");
   add_arguments(queues, amqp_list_arguments(run_with_options(queues, c, show_queues)));
-  queues.footer("A queue's messages are stored in its topic, for the group `queue`. `waybill "
-                "group list` shows the lag.\n"
+  queues.footer("A stream, a queue in memory and a queue without a leader have no counts.\n"
                 "Example: waybill amqp queues --json");
+
+  auto& queue = *amqp.add_subcommand(
+      "describe", "Show a queue's bindings and settings, and which policy applies");
+  auto& which = run_with_options(queue, c, show_queue);
+  queue.add_option("QUEUE", which.name, "The queue's name")->required();
+  queue.add_option("--vhost", which.vhost, "Its virtual host")
+      ->type_name("VHOST")
+      ->capture_default_str();
+  queue.footer(
+      "`waybill topic purge QUEUE` purges it.\nExample: waybill amqp describe mail:welcome");
 
   auto& bindings = *amqp.add_subcommand("bindings", "List bindings with their keys and arguments");
   add_arguments(bindings, list_bindings_arguments(run_with_options(bindings, c, show_bindings)));

@@ -9,6 +9,7 @@
 #include "apps/waybill/trash/trash.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/requests.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <algorithm>
 
@@ -157,16 +158,34 @@ std::string unread_text(const std::string& topic, const group_info& group) {
   return text.empty() ? text : "\n" + text;
 }
 
-/// Kafka's consumers block no keys, so that column has their offset instead.
-std::string last_column(const group_info& group, const group_partition_info& p) {
-  if (group.policy.kind != group_kind::offsets)
-    return grouped(p.behind);
-  return p.committed ? grouped(p.committed->value) : "-";
+std::string kafka_group_text(const kafka_group_view& group) {
+  constexpr std::size_t id_characters_max = 255;
+  const auto offset = [](const std::optional<std::uint64_t>& at) {
+    return at ? grouped(*at) : "-";
+  };
+  table partitions{{{"PARTITION", align::right},
+                    {"COMMITTED", align::right},
+                    {"END", align::right},
+                    {"LAG", align::right},
+                    {"MEMBER", align::left, overlong::is_cut}}};
+  for (const auto& each : group.partitions)
+    partitions.add({std::to_string(each.partition), offset(each.committed), offset(each.end),
+                    grouped(each.lag),
+                    each.member.empty() ? "-" : printable(each.member, id_characters_max)});
+  table members{{{"MEMBER", align::left, overlong::is_cut}, {"CLIENT"}, {"HOST"}, {"PARTITIONS"}}};
+  for (const auto& each : group.members) {
+    std::vector<std::string> numbers(each.partitions.size());
+    std::ranges::transform(each.partitions, numbers.begin(),
+                           [](auto number) { return std::to_string(number); });
+    members.add(
+        {printable(each.id, id_characters_max), printable(each.client_id, id_characters_max),
+         each.address.empty() ? "-" : each.address, numbers.empty() ? "-" : joined(numbers, ", ")});
+  }
+  return "State: " + group.state + "\n\n" + partitions.text() +
+         (members.empty() ? "" : "\n" + members.text());
 }
 
-status describe(context& c, const group_settings& s) {
-  client depot = c.connect();
-  const auto group = find_group(depot, s.topic, s.group);
+std::string partitions_text(const group_info& group) {
   table t{{{"PARTITION", align::right},
            {"LAG", align::right},
            {"UNACKED", align::right},
@@ -174,14 +193,24 @@ status describe(context& c, const group_settings& s) {
            {"ACKED", align::right},
            {"DEAD", align::right},
            {"CONSUMERS", align::right},
-           {group.policy.kind == group_kind::offsets ? "OFFSET" : "BLOCKED", align::right}}};
+           {"BLOCKED", align::right}}};
   for (const auto& p : group.partitions)
     t.add({std::to_string(p.partition), group_lag_text(p), grouped(p.leased), grouped(p.delayed),
-           grouped(p.acked), grouped(p.dead), grouped(p.consumers), last_column(group, p)});
-  answer(c, group_json(s.topic, group),
-         "Group " + group.name + " of topic " + s.topic + ":\n" +
-             paragraph(policy_text(group.policy) + ".") + filter_line(group, "Filter") + "\n" +
-             t.text() + undelivered_text(sum_of(group)) + unread_text(s.topic, group));
+           grouped(p.acked), grouped(p.dead), grouped(p.consumers), grouped(p.behind)});
+  return "\n" + t.text();
+}
+
+status describe(context& c, const group_settings& s) {
+  client cluster = c.connect();
+  const auto group = find_group(cluster, s.topic, s.group);
+  const auto kafka = describe_kafka_group(cluster, s.topic, group);
+  const auto queue =
+      c.json_wanted || s.group != amqp::queue_group ? "" : queue_text(cluster, s.topic);
+  answer(c, group_json(s.topic, group, kafka),
+         (queue.empty() ? "Group " + group.name + " of topic " + s.topic : "Queue " + queue) +
+             ":\n" + paragraph(policy_text(group.policy) + ".") + filter_line(group, "Filter") +
+             (kafka ? kafka_group_text(*kafka) : partitions_text(group)) +
+             undelivered_text(sum_of(group)) + unread_text(s.topic, group));
   return status::done;
 }
 
@@ -316,7 +345,8 @@ void add_group_commands(command_spec& app, context& c) {
   auto* one = group->add_subcommand(
       "describe", "Show a group's lag, unacked, delayed and dead messages per partition");
   add_names(*one, c, *s);
-  one->footer("Example: waybill group describe orders billing");
+  one->footer("For Kafka's consumers it shows the group's state, its members, and each partition's "
+              "committed offset and end.\nExample: waybill group describe orders billing");
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 
   auto* reason = group->add_subcommand("why", "Explain why a group is stuck, and what to do");

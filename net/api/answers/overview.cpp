@@ -1,6 +1,8 @@
 // The tables of the answers of net/api/overview.
 #include "net/api/answers/overview.hpp"
 
+#include "net/admin/clients.hpp"
+
 namespace waybill::api::shown {
 
 namespace {
@@ -108,8 +110,11 @@ WAYBILL_TABLE(books_sum, "BooksSum", "Partitions by audit result",
                   WAYBILL_JSON(oldest_check, "oldest_check").or_null(),
               });
 WAYBILL_TABLE(alarm_row, "AlarmRow", "The fields of `waybill alarms --json`, plus `stale`",
-              {WAYBILL_JSON(alarm, "*"),
-               WAYBILL_JSON(stale, "stale", "Its node is not responding")});
+              {WAYBILL_JSON(alarm, "*"), WAYBILL_JSON(stale, "stale", "Its node is not responding"),
+               WAYBILL_JSON(queue, "queue",
+                            "The AMQP queue, if the subject's topic has another name")
+                   .or_absent(),
+               WAYBILL_JSON(vhost, "vhost", "That queue's virtual host").or_absent()});
 WAYBILL_TABLE(disk_space, "", "",
               {
                   WAYBILL_JSON(bytes, "bytes"),
@@ -158,21 +163,6 @@ WAYBILL_TABLE(reason_row, "ReasonRow", "",
                   WAYBILL_JSON(letters, "letters"),
                   WAYBILL_JSON(first, "first", "When the first became a dead letter"),
                   WAYBILL_JSON(last, "last"),
-              });
-WAYBILL_TABLE(connection_row, "ConnectionRow",
-              "Of HTTP, only event streams, WebSockets and waiting takes",
-              {
-                  WAYBILL_JSON(node, "node"),
-                  WAYBILL_JSON(id, "id", "Unique on its node until that restarts"),
-                  WAYBILL_JSON(protocol, "protocol",
-                               "native, amqp, http, or the name of an added protocol"),
-                  WAYBILL_JSON(user, "user"),
-                  WAYBILL_JSON(login, "login", "How the user has logged in"),
-                  WAYBILL_JSON(address, "address", "Empty: a Unix socket"),
-                  WAYBILL_JSON(client, "client", "As the client describes itself"),
-                  WAYBILL_JSON(tls, "tls"),
-                  WAYBILL_JSON(opened, "opened"),
-                  WAYBILL_JSON(consumers, "consumers"),
               });
 WAYBILL_TABLE(
     consumer_row, "ConsumerRow", "The consumers of one group that have the same name",
@@ -311,7 +301,7 @@ void add_overview_schemas(admin::schema_set& to) {
   add_rows("AlarmChanges", table_for<shown::alarm_row>());
   add_rows("NodeRows", table_for<shown::node_row>());
   add_rows("BooksRows", table_for<shown::books_row>(), {&table_for<shown::books_total>()});
-  add_rows("ConnectionRows", table_for<shown::connection_row>(), {truncated, older});
+  add_rows("ConnectionRows", table_for<model::listed_connection>(), {truncated, older});
   add_rows("ConsumerRows", table_for<shown::consumer_row>(), {truncated, older});
   to.add_list("GroupSeries", table_for<shown::series_point>(),
               {next, step, &table_for<shown::series_kept>(), dated});

@@ -91,6 +91,7 @@ WAYBILL_HAS_TABLE(books_sum);
 struct alarm_row {
   admin::node_alarm alarm;
   bool stale = false;
+  std::string queue{}, vhost{}; ///< as in `topic_info`
 };
 WAYBILL_HAS_TABLE(alarm_row);
 struct disk_space {
@@ -126,15 +127,6 @@ struct reason_row {
   wall_time first{}, last{};
 };
 WAYBILL_HAS_TABLE(reason_row);
-struct connection_row {
-  std::string_view node;
-  std::uint64_t id = 0;
-  std::string_view protocol, user, login, address, client;
-  bool tls = false;
-  wall_time opened{};
-  std::uint64_t consumers = 0;
-};
-WAYBILL_HAS_TABLE(connection_row);
 struct consumer_row {
   std::string_view topic, group, consumer;
   std::uint64_t subscriptions = 0, prefetch = 0, unacked = 0;

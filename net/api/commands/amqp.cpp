@@ -1,7 +1,7 @@
 // AMQP's virtual hosts, policies, exchanges, queues and bindings over HTTP.
 #include "net/api/commands/parts.hpp"
 
-#include "net/admin/amqp.hpp"
+#include "net/admin/amqp_queues.hpp"
 
 namespace waybill::api::commands {
 
@@ -44,6 +44,18 @@ reply put_amqp_exchange(call& c) {
   request.exchange.name = c.required("exchange");
   c.read(admin::declare_exchange_arguments(request));
   return json_of(admin::declare_exchange(c.depot(), request));
+}
+
+reply list_amqp_queues(call& c) {
+  auto all = admin::list_queues(c.depot(), amqp_selection_of(c));
+  return c.flag("counts").value_or(false)
+             ? amqp_list(admin::count_queues(c.depot(), std::move(all)))
+             : amqp_list(all);
+}
+
+reply get_amqp_queue(call& c) {
+  return json_of(
+      admin::describe_queue(c.depot(), c.required("queue"), c.text("vhost").value_or("/")));
 }
 
 reply put_amqp_queue(call& c) {
@@ -106,7 +118,8 @@ endpoints amqp_endpoints() {
           {"listAmqpExchanges", lane::asking, listing(admin::list_exchanges)},
           {"declareAmqpExchange", lane::asking, put_amqp_exchange},
           {"deleteAmqpExchange", lane::asking, delete_amqp_exchange},
-          {"listAmqpQueues", lane::asking, listing(admin::list_queues)},
+          {"listAmqpQueues", lane::asking, list_amqp_queues},
+          {"describeAmqpQueue", lane::asking, get_amqp_queue},
           {"declareAmqpQueue", lane::asking, put_amqp_queue},
           {"deleteAmqpQueue", lane::asking, delete_amqp_queue},
           {"listAmqpBindings", lane::asking, listing(admin::list_bindings)},

@@ -1,6 +1,7 @@
 // Partitions and nodes over HTTP: moves, force, bans, adoption; and backups.
 #include "net/api/commands/parts.hpp"
 
+#include "net/admin/clients.hpp"
 #include "net/admin/cluster.hpp"
 #include "net/admin/placement.hpp"
 #include "net/admin/topics.hpp"
@@ -147,6 +148,11 @@ reply list_backups(call& c) {
   return list_of(all, admin::backup_json);
 }
 
+reply close_node_connection(call& c) {
+  return json_of(admin::close_connection(
+      c.depot(), {c.name("node"), c.count("connection"), c.text("reason").value_or("")}));
+}
+
 } // namespace
 
 endpoints cluster_endpoints(jobs& work) {
@@ -166,6 +172,7 @@ endpoints cluster_endpoints(jobs& work) {
           {"rebalance", lane::asking, with_jobs(rebalance), effect::looks},
           {"adoptCopies", lane::asking, with_jobs(adopt_copies), effect::looks},
           {"finalizeCluster", lane::asking, with_jobs(finalize_cluster), effect::looks},
+          {"closeConnection", lane::asking, close_node_connection},
           {"banNode", lane::asking, standing(node_standing::banned)},
           {"unbanNode", lane::asking, standing(node_standing::welcome)},
           {"listBackups", lane::asking, list_backups}};

@@ -26,7 +26,8 @@ reply list_groups(call& c) {
 
 reply describe_group(call& c) {
   const auto topic = c.name("topic");
-  return admin::group_json(topic, admin::find_group(c.depot(), topic, c.name("group")));
+  const auto group = admin::find_group(c.depot(), topic, c.name("group"));
+  return admin::group_json(topic, group, admin::describe_kafka_group(c.depot(), topic, group));
 }
 
 reply explain_group(call& c) {

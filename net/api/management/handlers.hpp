@@ -16,6 +16,8 @@ struct request {
   std::optional<std::string> vhost{}, name{}, source{}, destination{}, properties{};
   bool to_exchange = false; ///< what `destination` is
   parameters query{};
+  std::optional<std::string> unit{}; ///< of the time in `name`
+  std::string given_reason{};        ///< the header `X-Reason`
 
   [[nodiscard]] admin_api& cluster() const { return by.administration(); }
   /// Empty: it is not given.
@@ -53,6 +55,24 @@ template <class Definition>
 [[nodiscard]] reply get_feature_flags(const request& asked);
 [[nodiscard]] reply get_aliveness(const request& asked);
 [[nodiscard]] reply get_whoami(const request& asked);
+
+// nodes.cpp
+[[nodiscard]] reply get_nodes(const request& asked);
+[[nodiscard]] json listeners_of(const node_parts& node);
+[[nodiscard]] reply check_alarms(const request& asked);
+[[nodiscard]] reply check_local_alarms(const request& asked);
+[[nodiscard]] reply check_quorum(const request& asked);
+[[nodiscard]] reply check_port(const request& asked);
+[[nodiscard]] reply check_protocol(const request& asked);
+[[nodiscard]] reply check_certificates(const request& asked);
+
+// connections.cpp
+[[nodiscard]] reply get_connections(const request& asked);
+[[nodiscard]] reply get_channels(const request& asked);
+[[nodiscard]] reply get_connection_channels(const request& asked);
+[[nodiscard]] reply delete_connection(const request& asked);
+/// `connections` and `channels`, of those that the caller may see; empty: there are too many.
+[[nodiscard]] json connection_totals(const request& asked);
 
 // changes.cpp
 [[nodiscard]] reply put_vhost(const request& asked);

@@ -14,6 +14,10 @@ reply get_overview(const request& asked) {
   for (const auto* name :
        {"direct", "fanout", "headers", "topic", "x-consistent-hash", "x-delayed-message"})
     types.push_back(json{{"name", name}, {"enabled", true}});
+  auto totals = connection_totals(asked);
+  totals.update(json{{"queues", all.queues.size()},
+                     {"exchanges", all.exchanges.size()},
+                     {"consumers", sum.consumers}});
   const std::string version{amqp::emulated_version};
   return json{{"product_name", "Waybill"},
               {"product_version", version},
@@ -27,9 +31,8 @@ reply get_overview(const request& asked) {
               {"exchange_types", std::move(types)},
               {"message_stats", sum.message_stats()},
               {"queue_totals", sum.counts()},
-              {"object_totals", json{{"queues", all.queues.size()},
-                                     {"exchanges", all.exchanges.size()},
-                                     {"consumers", sum.consumers}}}};
+              {"listeners", listeners_of(asked.node)},
+              {"object_totals", std::move(totals)}};
 }
 
 reply get_feature_flags(const request&) {

@@ -21,6 +21,24 @@ constexpr route routes[]{
     {"feature-flags", get_feature_flags},
     {"aliveness-test/{vhost}", get_aliveness},
     {"whoami", get_whoami},
+    {"nodes", get_nodes},
+    {"nodes/{name}", get_nodes},
+    {"healthchecks/node", get_aliveness},
+    {"health/checks/virtual-hosts", get_aliveness},
+    {"health/checks/alarms", check_alarms},
+    {"health/checks/local-alarms", check_local_alarms},
+    {"health/checks/node-is-quorum-critical", check_quorum},
+    {"health/checks/node-is-mirror-sync-critical", check_quorum},
+    {"health/checks/port-listener/{name}", check_port},
+    {"health/checks/protocol-listener/{name}", check_protocol},
+    {"health/checks/certificate-expiration/{name}/{unit}", check_certificates},
+    {"connections", get_connections},
+    {"connections/{name}", get_connections, nullptr, nullptr, delete_connection},
+    {"connections/{name}/channels", get_connection_channels},
+    {"channels", get_channels},
+    {"channels/{name}", get_channels},
+    {"vhosts/{vhost}/connections", get_connections},
+    {"vhosts/{vhost}/channels", get_channels},
     {"definitions", get_definitions, nullptr, post_definitions},
     {"definitions/{vhost}", get_definitions, nullptr, post_definitions},
     {"vhosts", get_vhosts},
@@ -55,6 +73,8 @@ void take_part(request& into, std::string_view variable, std::string_view text) 
     into.vhost = value;
   else if (variable == "{name}")
     into.name = value;
+  else if (variable == "{unit}")
+    into.unit = value;
   else if (variable == "{properties}")
     into.properties = value;
   else if (variable == "{source}")
@@ -124,6 +144,7 @@ http::answer serve(const node_parts& node, const http::request& what, principal&
   if (!query)
     throw bad_argument("a % in the query is not followed by two hex digits: write it as %25");
   asked.query = *std::move(query);
+  asked.given_reason = what.header("x-reason");
   const std::string method = what.method == "HEAD" ? "GET" : what.method;
   handler chosen = nullptr;
   std::string allowed;

@@ -74,7 +74,13 @@ void add_amqp_operations(operation_table& table) {
       .returns("AmqpDeleted");
   table.add("GET /v1/amqp/queues", "listAmqpQueues", "List the AMQP queues")
       .with_query(admin::amqp_list_arguments(only))
+      .with_query({{"counts", value_type::flag, "Ask the leaders for each queue's counts"}})
       .returns_list("AmqpQueue");
+  table
+      .add("GET /v1/amqp/queues/{queue}", "describeAmqpQueue",
+           "Describe a queue: its bindings, its settings, and the policies that match it")
+      .with_query(vhost)
+      .returns("AmqpQueueDetails");
   table
       .add("PUT /v1/amqp/queues/{queue}", "declareAmqpQueue",
            "Create a queue, unless it exists in the same form")

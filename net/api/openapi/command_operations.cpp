@@ -261,6 +261,11 @@ void add_cluster_operations(operation_table& table) {
       .returns_job();
   table.add("POST /v1/nodes/{node}/activate", "activateNode", "Cancel a node's drain or removal")
       .returns("NodeActivated");
+  table
+      .add("DELETE /v1/nodes/{node}/connections/{connection}", "closeConnection",
+           "Close a client's connection")
+      .with_query({{"reason", value_type::text, "For an AMQP client; at most 200 bytes"}})
+      .returns("ConnectionClosed");
   table.add("PUT /v1/nodes/{node}/ban", "banNode", "Ban a node whose key is compromised")
       .returns("NodeStanding");
   table.add("DELETE /v1/nodes/{node}/ban", "unbanNode", "Lift the ban on a node")

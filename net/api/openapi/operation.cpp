@@ -20,6 +20,8 @@ argument path_variable(const std::string& name) {
     return {name, value_type::count, "The message's offset"};
   if (name == "vhost" || name == "policy" || name == "exchange" || name == "queue")
     return {name, value_type::text, "Its name, percent-encoded"};
+  if (name == "connection")
+    return {name, value_type::count, "The connection's id"};
   if (name == "job")
     return {name, value_type::text, "The job's id"};
   return {name, value_type::name, "The " + name + (name == "token" ? "'s name or id" : "'s name")};

@@ -1,6 +1,7 @@
 // Merges the nodes' lists of connections and consumers, and writes a page of them.
 #include "net/api/overview/clients.hpp"
 
+#include "actors/admin/client_views.hpp"
 #include "actors/figures/client_lists.hpp"
 #include "net/api/overview/listing.hpp"
 #include "net/api/overview/rows.hpp"
@@ -13,12 +14,6 @@ struct cluster_consumer {
   consumer_info info;
   std::string node{}; ///< of its first subscription; empty: it has none
 };
-
-json connection_row(const std::string& node, const connection_info& each) {
-  return json_of(shown::connection_row{node, each.id, each.protocol, each.user, each.login,
-                                       each.address, each.client, each.has_tls, each.opened,
-                                       each.consumers});
-}
 
 json consumer_row(const glance& by, const cluster_consumer& consumer) {
   const auto& each = consumer.info;
@@ -58,7 +53,7 @@ reply list_connections(call& c) {
   for (const auto& answer : parts)
     for (const auto& each : answer.second->connections)
       rows.add({{}, answer.first, each.id},
-               [&answer, &each] { return connection_row(answer.first, each); });
+               [&answer, &each] { return json_of(listed_on(answer.first, each)); });
   return client_page(c, by, rows, parts);
 }
 

@@ -138,7 +138,7 @@ listing alarms_listed(const glance& by) {
     for (const auto& each : node.news->raised) {
       const auto weight = node.late.is_stale ? 0 : 1 + static_cast<std::uint64_t>(each.level);
       all.add({{rank_of(weight), rank_of(each.since)}, node.node.name, each.number},
-              [&node, &each] { return alarm_row(node, each); });
+              [&by, &node, &each] { return alarm_row(by, node, each); });
     }
   return all;
 }
@@ -159,7 +159,7 @@ reply alarm_changes(call& c) {
   for (const auto& node : by.picture()->nodes)
     for (const auto& each : *node.news->changes)
       all.add({{~rank_of(each.at), rank_of(each.number)}, node.node.name},
-              [&node, &each] { return alarm_row(node, each); });
+              [&by, &node, &each] { return alarm_row(by, node, each); });
   return by.dated(all.page(c));
 }
 

@@ -212,8 +212,15 @@ json books_row(const disputes& standing, const pictured_topic& topic,
   return json_of(row);
 }
 
-json alarm_row(const pictured_node& node, const alarm_report& alarm) {
-  return json_of(shown::alarm_row{{waybill::to_model(alarm), node.node.name}, node.late.is_stale});
+json alarm_row(const glance& by, const pictured_node& node, const alarm_report& alarm) {
+  shown::alarm_row row{{waybill::to_model(alarm), node.node.name}, node.late.is_stale};
+  if (const auto* const topic = by.picture()->find(admin::topic_in_subject(alarm.subject)))
+    std::tie(row.queue, row.vhost) = by.queue_of(*topic);
+  return json_of(row);
+}
+
+shown::stop_verdict stop_verdict_on(const cluster_picture& picture, const std::string& node) {
+  return stop_judge{picture}.verdict_on(node);
 }
 
 json node_rows(const cluster_picture& picture) {

@@ -7,12 +7,6 @@ namespace waybill::kafka {
 
 namespace {
 
-std::string_view phase_name(group_phase phase) {
-  constexpr std::string_view names[]{"Empty", "PreparingRebalance", "CompletingRebalance",
-                                     "Stable"};
-  return names[static_cast<std::size_t>(phase)];
-}
-
 std::string folded_state(std::string_view name) {
   std::string folded;
   for (const char each : name)

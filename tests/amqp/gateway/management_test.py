@@ -11,7 +11,10 @@ import json
 import pathlib
 import sys
 import tempfile
+import urllib.parse
 from typing import Any
+
+import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
 from clients import amqp_node, bodies_of, confirming, connect  # noqa: E402
@@ -138,7 +141,46 @@ def an_export_restores_a_host(broker: Broker) -> None:
     must("one host is copied", exported("--vhost", "copy")["bindings"] == shop["bindings"] != [])
 
 
-ALIKE = (frameworks_find_what_they_check, rabbitmqadmin_declares_and_lists, declarations_have_their_statuses,
+def nodes_and_health_checks_answer(broker: Broker) -> None:
+    node = until("the node has its metrics", lambda: [each for each in broker.get("nodes") if each.get("disk_free")])[0]
+    must("it is well", node["running"] and [node["mem_alarm"], node["disk_free_alarm"], node["partitions"]] == [False, False, []]
+         and node["mem_limit"] > 0 and node["disk_free"] > node["disk_free_limit"], node)
+    must("it is found by its name", broker.get(f"nodes/{node['name']}")["name"] == broker.get("overview")["node"])
+    for check in ("alarms", "local-alarms", "virtual-hosts", "node-is-quorum-critical", "protocol-listener/amqp",
+                  "port-listener/" + broker.address.rpartition(":")[2], "certificate-expiration/1/months"):
+        must(f"{check} passes", broker.get(f"health/checks/{check}")["status"] == "ok")
+    for check in "port-listener/1", "protocol-listener/mqtt":
+        must(f"{check} fails", broker.expect(503, "GET", f"health/checks/{check}")["status"] == "failed")
+
+
+def connections_and_channels_are_listed_and_closed(broker: Broker) -> None:
+    connection = connect(broker.address, client_properties={"connection_name": "billing"})
+    channel = confirming(connection)
+    channel.queue_declare("watched", durable=True)
+    for body in "123":
+        channel.basic_publish("", "watched", body)
+    channel.basic_qos(prefetch_count=2)
+    channel.basic_consume("watched", lambda *_: None)
+    row, = until("it is listed", lambda: [row for row in broker.get("connections") if row.get("user_provided_name") == "billing"])
+    link = "connections/" + urllib.parse.quote(row["name"])
+    broker.await_fields(link, state="running", vhost="/", channels=1, peer_host="127.0.0.1", ssl=False, protocol="AMQP 0-9-1")
+    must("it has traffic", until("that is counted", lambda: broker.get(link).get("recv_oct")) > 100)
+    listed, = until("so is its channel", lambda: broker.get(f"{link}/channels"))
+    broker.await_fields("channels/" + urllib.parse.quote(listed["name"]), number=1, consumer_count=1, prefetch_count=2,
+                        messages_unacknowledged=2, confirm=True, transactional=False)
+    must("rabbitmqadmin lists both",
+         all(row["name"] in broker.admin("list", each, "name") for each in ("connections", "channels")))
+    broker.expect(204, "DELETE", link, **{"X-Reason": "maintenance"})
+    try:
+        connection.sleep(30)
+        must("the connection is closed", False)
+    except pika.exceptions.ConnectionClosedByBroker as closed:
+        must("the client learns why", (closed.reply_code, closed.reply_text) == (320, "CONNECTION_FORCED - maintenance"), closed)
+    broker.expect(204, "DELETE", "queues/%2F/watched")
+
+
+ALIKE = (frameworks_find_what_they_check, nodes_and_health_checks_answer, connections_and_channels_are_listed_and_closed,
+         rabbitmqadmin_declares_and_lists, declarations_have_their_statuses,
          an_export_restores_a_host)
 
 

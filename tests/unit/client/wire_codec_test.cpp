@@ -1,6 +1,7 @@
 // The table-driven codec against Cap'n Proto's generated code, which 0.1.0 and other clients use.
 #include "net/model/amqp_definitions.hpp"
 #include "net/model/backups.hpp"
+#include "net/model/clients.hpp"
 #include "net/model/tables.hpp"
 #include "net/wire_codec.hpp"
 
@@ -118,6 +119,9 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &read_catalog_request::call,
                                  &note_backup_request::call,
                                  &list_backups_request::call,
+                                 &list_connections_request::call,
+                                 &close_connection_request::call,
+                                 &list_group_members_request::call,
                                  &list_users_request::call,
                                  &change_user_request::call,
                                  &ban_node_request::call,

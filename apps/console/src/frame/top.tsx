@@ -5,7 +5,7 @@ import { send, session, type Schema } from "../data/api";
 import { useCell, type Cell } from "../data/cell";
 import { theme, zone } from "../data/choices";
 import { outage } from "../data/live";
-import { consoleOf } from "../parts/figures";
+import { alarmText, consoleOf } from "../parts/figures";
 import { Button, enteredIn, useWork } from "../parts/forms";
 import { Trouble } from "../parts/layout";
 import { Foreign, Time, zoneName } from "../parts/text";
@@ -17,7 +17,7 @@ export const sections: { words: string; key: string; screens: [ScreenName, ...Sc
   { words: "Overview", key: "o", screens: ["overview"] },
   { words: "Topics", key: "t", screens: ["topics", "topic", "messages", "message", "publish", "transactions"] },
   { words: "Groups", key: "g", screens: ["groups", "group"] },
-  { words: "AMQP", key: "q", screens: ["queues", "exchanges", "bindings", "policies", "vhosts"] },
+  { words: "AMQP", key: "q", screens: ["queues", "queue", "exchanges", "bindings", "policies", "vhosts"] },
   { words: "Consumers", key: "c", screens: ["consumers"] },
   { words: "Dead letters", key: "d", screens: ["deadLetters", "letters"] },
   { words: "Trash", key: "r", screens: ["trash"] },
@@ -143,7 +143,7 @@ export function Announcer({ alarms }: { alarms?: Schema["AlarmRow"][] }) {
   useEffect(() => {
     const nameOf = (each: Schema["AlarmRow"]) => `${each.node} ${each.alarm} ${each.subject}`;
     const raised = alarms?.find((each) => known.current?.includes(nameOf(each)) === false);
-    if (raised) tell(marked(`New alarm, ${raised.level}: ${raised.detail}`));
+    if (raised) tell(marked(`New alarm, ${raised.level}: ${alarmText(raised)}`));
     known.current = alarms?.map(nameOf);
   }, [alarms]);
   return (

@@ -14,6 +14,26 @@ import { Count, Foreign, msOf, None, now, State, Time, type Children, type Tone 
 export const nameOf = ({ topic, queue, vhost = "/" }: { topic: string; queue?: string; vhost?: string }) =>
   queue === undefined ? topic : vhost === "/" ? queue : `${queue} in ${vhost}`;
 
+/** The screen of a group, which for an AMQP queue is the queue's. */
+export const linkToGroup = ({
+  topic,
+  group,
+  queue,
+  vhost,
+}: {
+  topic: string;
+  group: string;
+  queue?: string;
+  vhost?: string;
+}) =>
+  queue !== undefined && group === "queue"
+    ? linkTo("queue", { name: queue, vhost })
+    : linkTo("group", { topic, group });
+
+/** `orders / billing`; an AMQP queue has only its name. */
+export const groupNameOf = (row: { topic: string; group: string; queue?: string; vhost?: string }) =>
+  row.queue !== undefined && row.group === "queue" ? nameOf(row) : `${nameOf(row)} / ${row.group}`;
+
 export function useTopicCrumbs(topic: string) {
   const mayBeQueue = /^(amqp|waybill\.vhost)\./.test(topic);
   const { data } = useAsked(mayBeQueue ? at("/v1/topics/{topic}", { topic }) : undefined);
@@ -147,8 +167,8 @@ export function groupColumn(screen: "group" | "letters"): Column<Schema["GroupRo
     sort: ["name", "ascending"],
     cell: (row) => (
       <>
-        <a href={linkTo(screen, { topic: row.topic, group: row.group })}>
-          <Foreign text={nameOf(row)} /> / {row.group}
+        <a href={screen === "group" ? linkToGroup(row) : linkTo(screen, { topic: row.topic, group: row.group })}>
+          <Foreign text={groupNameOf(row)} />
         </a>{" "}
         {row.held_back && <span class="badge">throttled</span>} <AsOf row={row} />
       </>
@@ -231,9 +251,18 @@ export function SubjectLink({ alarm }: { alarm: Schema["AlarmRow"] }) {
   const [, topic, group] = /([\w.-]+)#\d+(?:, group ([\w.-]+))?/.exec(alarm.subject) ?? [];
   if (!topic) return null;
   if (alarm.alarm === "transaction-undecided") return <a href={linkTo("transactions", { topic })}>{topic}</a>;
+  const place = { topic, group: group ?? "", queue: alarm.queue, vhost: alarm.vhost };
   const screen = !group ? "topic" : alarm.alarm.includes("letters") ? "letters" : "group";
-  return <a href={linkTo(screen, { topic, group })}>{group ? `${topic} / ${group}` : topic}</a>;
+  return (
+    <a href={screen === "group" ? linkToGroup(place) : linkTo(screen, { topic, group })}>
+      <Foreign text={group ? groupNameOf(place) : nameOf(place)} />
+    </a>
+  );
 }
+
+/** An alarm's sentence. It begins with the queue if it knows only the queue's topic. */
+export const alarmText = ({ detail, queue, vhost }: Schema["AlarmRow"]) =>
+  queue === undefined ? detail : `Queue ${nameOf({ topic: "", queue, vhost })}: ${detail}`;
 
 /** The origin of a node's console; none if it has none, or its address is no plain HOST:PORT. */
 export function consoleOf({ http_address }: Schema["NodeRow"]): string | undefined {

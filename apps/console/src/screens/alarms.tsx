@@ -3,7 +3,7 @@ import { useQuery } from "../data/address";
 import { at, type Schema } from "../data/api";
 import { useCell } from "../data/cell";
 import { useLive } from "../data/live";
-import { Advice, isStale, Level, Missing, Reported, Said, SubjectLink } from "../parts/figures";
+import { Advice, alarmText, isStale, Level, Missing, Reported, Said, SubjectLink } from "../parts/figures";
 import { Card, Empty, Notice, Screen, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
 import { None, now, State, Time } from "../parts/text";
@@ -34,7 +34,7 @@ function Standing({ alarms }: { alarms: Alarm[] }) {
   const kindOf = (each: Alarm) => `${each.level} ${each.alarm} ${each.advice}`;
   const firsts = alarms.filter((each, at) => alarms.findIndex((other) => kindOf(other) === kindOf(each)) === at);
   const line = (alarm: Alarm) => (
-    <Reported by={`node ${alarm.node}`} text={alarm.detail}>
+    <Reported by={`node ${alarm.node}`} text={alarmText(alarm)}>
       <SubjectLink alarm={alarm} />{" "}
       <None>
         · since <Time at={alarm.since} />
@@ -67,7 +67,7 @@ const changeColumns: Column<Alarm>[] = [
   { title: "Change", cell: (row) => (row.raised ? <Level of={row.level} /> : <State tone="good">resolved</State>) },
   { title: "Alarm", cell: (row) => row.alarm },
   { title: "Node", cell: (row) => row.node },
-  { title: "Details", look: "wide", cell: (row) => <Said text={row.detail} /> },
+  { title: "Details", look: "wide", cell: (row) => <Said text={alarmText(row)} /> },
 ];
 
 export function Alarms() {

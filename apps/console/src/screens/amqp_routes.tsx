@@ -3,13 +3,13 @@ import { useState } from "preact/hooks";
 import { linkTo } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
-import { whyNot, whyReadOnly } from "../data/rights";
+import { whyReadOnly } from "../data/rights";
 import { AmqpScreen, CheckField, Optional, TableField, tableIn, tableText, useVhost } from "../parts/amqp";
-import { Dead } from "../parts/figures";
+import { Dead, Rate } from "../parts/figures";
 import { Action, Field, SelectField, type Entered } from "../parts/forms";
 import type { Column } from "../parts/table";
 import { Count, Foreign, None } from "../parts/text";
-import { undoable } from "../parts/undo";
+import { DeleteQueue, Unbind } from "./queue";
 
 type Queue = Schema["AmqpQueue"];
 type Exchange = Schema["AmqpExchange"];
@@ -39,23 +39,6 @@ function NewQueue({ vhost, changed }: { vhost?: string; changed: Changed }) {
   );
 }
 
-const DeleteQueue = ({ row: { name, vhost, topic, exclusive }, changed }: { row: Queue; changed: Changed }) => (
-  <Action
-    label="Delete"
-    title="Delete the queue"
-    verb="Delete the queue"
-    confirm={name}
-    whyNot={exclusive ? "An exclusive queue ends with its connection." : whyNot("manage", { topic })}
-    run={({ confirm }) =>
-      undoable(topic, /^queue-deleted$/, "The deleted queue is in the trash.", () =>
-        send("delete", "/v1/amqp/queues/{queue}", { queue: name, vhost, confirm }),
-      ).then(changed)
-    }
-  >
-    <p>Its messages, dead letters and bindings are deleted, and its consumers are cancelled.</p>
-  </Action>
-);
-
 export function Queues() {
   const [round, changed] = useState<unknown>();
   const host = useVhost();
@@ -70,14 +53,11 @@ export function Queues() {
       return group ? cell(group) : <None />;
     },
   });
-  const linked = ({ name, topic, exclusive }: Queue) =>
-    exclusive && !groups.has(topic) ? (
+  const linked = ({ name, vhost }: Queue) => (
+    <a href={linkTo("queue", { name, vhost })}>
       <Foreign text={name} />
-    ) : (
-      <a href={groups.has(topic) ? linkTo("group", { topic, group: "queue" }) : linkTo("topic", { topic })}>
-        <Foreign text={name} />
-      </a>
-    );
+    </a>
+  );
   const featuresOf = (row: Queue) =>
     [row.exclusive && "exclusive", row.auto_delete && "auto-delete", row.arguments].filter(Boolean).join(" ");
   const columns: Column<Queue>[] = [
@@ -86,6 +66,8 @@ export function Queues() {
     figure("Unacked", (group) => <Count of={group.leased} />),
     figure("Consumers", (group) => <Count of={group.consumers} />),
     figure("Dead letters", (group) => <Dead row={group} />),
+    figure("Published/s", (group) => <Rate of={group.in_per_s} />),
+    figure("Acked/s", (group) => <Rate of={group.out_per_s} />),
     { title: "Bindings", look: "number", cell: (row) => <BindingCount row={row} /> },
     { title: "Arguments", cell: (row) => <Optional text={featuresOf(row)} /> },
     { title: "Policy", cell: (row) => <Optional text={row.policy} /> },
@@ -169,26 +151,6 @@ function NewBinding({ vhost, changed }: { vhost?: string; changed: Changed }) {
       <Field label="Destination" name="destination" required />
       <Field label="Routing key" name="routing_key" placeholder="such as user.*" />
       <TableField label="Arguments" example='{"x-match": "all", "region": "eu"}' />
-    </Action>
-  );
-}
-
-function Unbind({ row, changed }: { row: Binding; changed: Changed }) {
-  const { source, destination, destination_type, routing_key, vhost } = row;
-  const body = { source, destination, destination_type, routing_key, arguments: row.arguments ?? {} };
-  return (
-    <Action
-      label="Unbind"
-      look="emptying"
-      title="Delete the binding"
-      verb="Unbind"
-      whyNot={whyReadOnly()}
-      run={() => send("post", "/v1/amqp/unbind", { vhost }, body).then(changed)}
-    >
-      <p>
-        <Foreign text={source} /> stops routing these messages to <Foreign text={destination} />. Those that match no
-        other binding are dropped or returned.
-      </p>
     </Action>
   );
 }

@@ -1,14 +1,15 @@
 // The connections and the consumers of all nodes.
 import { linkTo, useQuery } from "../data/address";
-import { at, type Schema } from "../data/api";
+import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
-import { lacks } from "../data/rights";
+import { lacks, whyNot } from "../data/rights";
 import { NodeLink, NotKnown, OlderNodes } from "../parts/figures";
+import { Action, Field } from "../parts/forms";
 import { Card, Empty, Notice, Screen, When } from "../parts/layout";
 import { List } from "../parts/list";
 import { Table, type Column } from "../parts/table";
 import { Count, Foreign, None, Time } from "../parts/text";
-import { counted } from "../text/units";
+import { counted, size } from "../text/units";
 
 type Connection = Schema["ConnectionRow"];
 type Consumer = Schema["ConsumerRow"];
@@ -22,7 +23,8 @@ const protocols: Record<Connection["protocol"], string> = {
 /** A screen about something else shows only so many, and links to the rest. */
 const previewRows = 20;
 
-const addressOf = (address: string) => address || "Unix socket";
+const addressOf = (address: string, port: number | null = null) =>
+  !address ? "Unix socket" : port === null ? address : `${address.includes(":") ? `[${address}]` : address}:${port}`;
 
 function Incomplete({ page }: { page: { truncated: boolean; older_nodes: string[] } }) {
   return (
@@ -33,14 +35,62 @@ function Incomplete({ page }: { page: { truncated: boolean; older_nodes: string[
   );
 }
 
+const ClientName = ({ row: { name, client, blocked } }: { row: Connection }) => (
+  <>
+    {name || client ? <Foreign text={name ?? client} most={80} /> : <None>unnamed</None>}{" "}
+    {blocked && <span class="badge">blocked</span>}
+    {name && (
+      <p class="quiet">
+        <Foreign text={client} most={80} />
+      </p>
+    )}
+  </>
+);
+
+const Traffic = ({ bytes, perSecond = 0 }: { bytes?: number; perSecond?: number }) =>
+  bytes === undefined ? (
+    <None />
+  ) : (
+    <>
+      {size(bytes)}
+      <p class="quiet">{size(perSecond)}/s</p>
+    </>
+  );
+
+const CloseConnection = ({ row }: { row: Connection }) => (
+  <Action
+    label="Close"
+    look="emptying"
+    title="Close the connection"
+    verb="Close the connection"
+    whyNot={
+      whyNot("administer") ?? (row.closable ? undefined : "It is a single request, or its node runs an older release.")
+    }
+    run={({ reason }) =>
+      send("delete", "/v1/nodes/{node}/connections/{connection}", { node: row.node, connection: row.id, reason })
+    }
+  >
+    <p>
+      <Foreign text={row.name ?? row.client} most={80} /> at {addressOf(row.address, row.port)} is disconnected, and its
+      unacked messages are delivered again. Most clients reconnect.
+    </p>
+    {row.protocol === "amqp" && <Field label="Reason, for the client" name="reason" maxLength={200} />}
+  </Action>
+);
+
 const connectionColumns: Column<Connection>[] = [
-  { title: "Client", cell: (row) => (row.client ? <Foreign text={row.client} most={80} /> : <None>unnamed</None>) },
-  { title: "Address", cell: (row) => addressOf(row.address) },
+  { title: "Client", cell: (row) => <ClientName row={row} /> },
+  { title: "Address", cell: (row) => addressOf(row.address, row.port) },
   {
     title: "Protocol",
     cell: (row) => (
       <>
         {protocols[row.protocol] ?? row.protocol} {row.tls && <None>with TLS</None>}
+        {row.vhost !== null && (
+          <p class="quiet">
+            {counted(row.channels, "channel")} in <Foreign text={row.vhost} />
+          </p>
+        )}
       </>
     ),
   },
@@ -54,7 +104,18 @@ const connectionColumns: Column<Connection>[] = [
   },
   { title: "Node", cell: (row) => <NodeLink node={row.node} /> },
   { title: "Consumers", look: "number", cell: (row) => <Count of={row.consumers} /> },
+  {
+    title: "From client",
+    look: "number",
+    cell: ({ traffic }) => <Traffic bytes={traffic?.received_bytes} perSecond={traffic?.received_bytes_per_s} />,
+  },
+  {
+    title: "To client",
+    look: "number",
+    cell: ({ traffic }) => <Traffic bytes={traffic?.sent_bytes} perSecond={traffic?.sent_bytes_per_s} />,
+  },
   { title: "Connected", look: "number", cell: (row) => <Time at={row.opened} age /> },
+  { title: "Action", look: "number", cell: (row) => <CloseConnection row={row} /> },
 ];
 
 const ConnectionTable = ({ page }: { page: Schema["ConnectionRows"] }) => (
@@ -86,7 +147,7 @@ export function Connections() {
         <>
           <List
             noun="connection"
-            filter="Client, address, user"
+            filter="Name, address, user"
             link={(given) => at("/v1/connections", { node, ...given })}
           >
             {(page) => <ConnectionTable page={page} />}

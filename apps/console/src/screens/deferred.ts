@@ -6,6 +6,7 @@ export { Letters } from "./letters";
 export { Message } from "./message";
 export { Node, Nodes } from "./nodes";
 export { Publish } from "./publish";
+export { Queue } from "./queue";
 export { Search } from "./search";
 export { Transactions } from "./transactions";
 export { Trash } from "./trash";

@@ -1,7 +1,8 @@
 // One group: is it my consumer or the broker, and when is it empty?
-import { linkTo, useQuery, type Names } from "../data/address";
+import { useEffect } from "preact/hooks";
+import { go, linkTo, useQuery, type Names } from "../data/address";
 import { at, type Schema } from "../data/api";
-import { useLive } from "../data/live";
+import { useAsked, useLive } from "../data/live";
 import {
   AsOf,
   backlogFigures,
@@ -12,6 +13,7 @@ import {
   Missing,
   NodeLink,
   NotKnown,
+  Rate,
   useTopicCrumbs,
   undecidedFigure,
 } from "../parts/figures";
@@ -23,6 +25,7 @@ import { command } from "../text/foreign";
 import { GroupConsumers } from "./clients";
 import { Diagnosis } from "./diagnosis";
 import { GroupSettings } from "./group_settings";
+import { GroupState, KafkaMembers, KafkaPartitions } from "./kafka_group";
 
 type Row = Schema["GroupRow"];
 
@@ -56,7 +59,36 @@ function Partitions({ row: { topic, group } }: { row: Row }) {
   );
 }
 
-const Whole = ({ row }: { row: Row }) => (
+export const GroupHistory = ({ row, name }: { row: Row; name: string }) => (
+  <History<Schema["SeriesPoint"]>
+    name={name}
+    link={(given) => at("/v1/topics/{topic}/groups/{group}/series", { topic: row.topic, group: row.group, ...given })}
+    specs={[charts.lag, charts.oldest, charts.rates]}
+  />
+);
+
+const OfKafka = ({ row, kafka }: { row: Row; kafka: Schema["KafkaGroup"] }) => (
+  <>
+    <Facts
+      look="figures"
+      of={{
+        State: <GroupState of={kafka} />,
+        Members: <Count of={row.consumers} />,
+        ...backlogFigures(row),
+        "Committed/s": <Rate of={row.out_per_s} />,
+        "Time to drain": <EmptyIn row={row} />,
+        "Dead letters": row.dead > 0 && <Dead row={row} />,
+        ...undecidedFigure(row),
+      }}
+    />
+    <Diagnosis row={row} />
+    <KafkaPartitions group={kafka} />
+    <KafkaMembers group={kafka} />
+    <GroupHistory row={row} name={row.group} />
+  </>
+);
+
+const WithLeases = ({ row }: { row: Row }) => (
   <>
     <Facts
       look="figures"
@@ -73,16 +105,36 @@ const Whole = ({ row }: { row: Row }) => (
       }}
     />
     <Diagnosis row={row} />
-    <History<Schema["SeriesPoint"]>
-      name={row.group}
-      link={(given) => at("/v1/topics/{topic}/groups/{group}/series", { topic: row.topic, group: row.group, ...given })}
-      specs={[charts.lag, charts.oldest, charts.rates]}
-    />
+    <GroupHistory row={row} name={row.group} />
     <GroupConsumers topic={row.topic} group={row.group} />
     <Partitions row={row} />
-    <GroupSettings topic={row.topic} group={row.group} />
   </>
 );
+
+/** Goes on to the queue's own screen if this is the group of an AMQP queue. */
+function useQueueScreen({ topic, group, queue = topic, vhost = "/" }: Row) {
+  const { data } = useAsked(group === "queue" ? at("/v1/amqp/queues", { vhost }) : undefined);
+  const isQueue = data?.items.some((each) => each.topic === topic);
+  useEffect(
+    () => void (isQueue && go(linkTo("queue", { name: queue, vhost }), "replaceState")),
+    [isQueue, queue, vhost],
+  );
+}
+
+function Whole({ row }: { row: Row }) {
+  const { topic, group } = row;
+  useQueueScreen(row);
+  // Only Kafka's groups are asked for again, because that takes the leaders' time.
+  const { data } = useAsked(at("/v1/topics/{topic}/groups/{group}", { topic, group }), {
+    againMs: (known) => !!known.kafka && 2000,
+  });
+  return (
+    <>
+      {data?.kafka ? <OfKafka row={row} kafka={data.kafka} /> : <WithLeases row={row} />}
+      <GroupSettings topic={topic} group={group} />
+    </>
+  );
+}
 
 export function Group({ topic, group }: Names) {
   const known = useLive(at("/v1/groups", { topic, group }));

@@ -101,12 +101,16 @@ function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPo
   );
 }
 
-function OffsetFacts({ partitions }: { partitions: Schema["GroupPartition"][] }) {
-  const offsets = partitions.map(({ partition, committed }) => `${partition}: ${committed ?? "none"}`);
-  return <Facts of={{ Kind: "offsets, for Kafka’s consumers", "Committed offsets": offsets.join(", ") }} />;
-}
+const OffsetFacts = ({ policy: { expires_ms } }: { policy: Schema["GroupPolicy"] }) => (
+  <Facts
+    of={{
+      Kind: "offsets, for Kafka’s consumers",
+      Expires: expires_ms ? `after ${span(expires_ms)} without a member` : "never",
+    }}
+  />
+);
 
-function Policy({ topic, group }: Place) {
+export function Policy({ topic, group, name = group }: Place & { name?: string }) {
   const [round, setRound] = useState(0);
   const [trial, setTrial] = useState<Schema["FilterTrial"]>();
   const known = useAsked(at("/v1/topics/{topic}/groups/{group}", { topic, group }), { round });
@@ -127,7 +131,7 @@ function Policy({ topic, group }: Place) {
   const action = (
     <Action
       label="Change"
-      title={`Settings of ${group}`}
+      title={`Settings of ${name}`}
       verb="Change"
       whyNot={whyNot("manage", { topic })}
       run={change}
@@ -158,12 +162,8 @@ function Policy({ topic, group }: Place) {
   return (
     <Card title="Settings" aside={[filterAction, action]}>
       <When known={known}>
-        {({ policy, partitions }) =>
-          policy.kind === "offsets" ? (
-            <OffsetFacts partitions={partitions} />
-          ) : (
-            <PolicyFacts topic={topic} policy={policy} />
-          )
+        {({ policy }) =>
+          policy.kind === "offsets" ? <OffsetFacts policy={policy} /> : <PolicyFacts topic={topic} policy={policy} />
         }
       </When>
       <p role="status">{trial && trial.tried > 0 && <Trial of={trial} />}</p>

@@ -12,7 +12,7 @@ import { Save } from "../parts/table";
 import { Command, Copy, Foreign, MessageLink, Size, Time } from "../parts/text";
 import { hexDump, indented, isJson, textOf } from "../text/body";
 import { command, escaped, toBase64 } from "../text/foreign";
-import { size } from "../text/units";
+import { clock, size } from "../text/units";
 import { usePublishing } from "./publish";
 
 type Content = Schema["BrowsedMessage"];
@@ -174,7 +174,12 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
           Exchange: amqp && (amqp.exchange === "" ? "(default)" : <Bytes of={bytesIn(amqp, "exchange")} most={255} />),
           "Routing key": amqp && <Bytes of={bytesIn(amqp, "routing_key")} most={255} />,
           "AMQP properties": properties.length > 0 && properties,
-          "Kafka record": message?.kafka && listed({ ...message.kafka }),
+          "Kafka record":
+            message?.kafka &&
+            listed({
+              ...message.kafka,
+              timestamp: message.kafka.timestamp < 0 ? "none" : `${clock(message.kafka.timestamp, "UTC")} UTC`,
+            }),
           Headers: headers.length > 0 && headers,
         }}
       />

@@ -5,6 +5,7 @@ import { useLive } from "../data/live";
 import { lacks } from "../data/rights";
 import { MissingAtGateways } from "../parts/edges";
 import {
+  alarmText,
   BooksVerdicts,
   GroupTable,
   Level,
@@ -50,7 +51,7 @@ function Alarms({ all: { alarms, offline, missing } }: Props) {
                 <Level of={alarm.level} />
               </span>
               <span class="grows">
-                <Said text={alarm.detail} /> <SubjectLink alarm={alarm} />
+                <Said text={alarmText(alarm)} /> <SubjectLink alarm={alarm} />
               </span>
               <span class="quiet">
                 since <Time at={alarm.since} />

@@ -1,0 +1,93 @@
+// Joins a group's offsets from the leaders with its members from the coordinator.
+#include "net/admin/clients.hpp"
+
+#include "net/client/ask.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace waybill::admin {
+
+WAYBILL_TABLE(closed_connection, "ConnectionClosed", "",
+              {WAYBILL_JSON(node, "node"), WAYBILL_JSON(id, "id"), WAYBILL_JSON(closed, "closed")});
+WAYBILL_TABLE(
+    kafka_partition_view, "", "",
+    {
+        WAYBILL_JSON(partition, "partition"),
+        WAYBILL_JSON(committed, "committed", "Null: no offset was committed").or_null(),
+        WAYBILL_JSON(end, "end", "The next record's offset; null: not known now").or_null(),
+        WAYBILL_JSON(lag, "lag"),
+        WAYBILL_JSON(member, "member", "Null: it is not assigned").or_null(),
+    });
+WAYBILL_TABLE(kafka_group_view, "KafkaGroup", "A group of the kind `offsets`, in one topic",
+              {
+                  WAYBILL_JSON(state, "state",
+                               "Unknown: its coordinator does not list the members now")
+                      .one_of("Empty PreparingRebalance CompletingRebalance Stable Unknown"),
+                  WAYBILL_JSON(members, "members", "At most 1,000, over all topics of the group"),
+                  WAYBILL_JSON(partitions, "partitions"),
+              });
+
+namespace {
+
+kafka_group_view members_of(admin_api& cluster, const std::string& topic, const group_info& group) {
+  if (std::ranges::all_of(group.partitions, [](const auto& each) { return each.consumers == 0; }))
+    return {"Empty"};
+  try {
+    auto [state, members] = ask(cluster, model::list_group_members_request{topic, group.name});
+    return {state.empty() ? "Unknown" : state, std::move(members)};
+  } catch (const client_error&) { // as from a node before 0.3.0
+    return {"Unknown"};
+  }
+}
+
+std::map<std::uint32_t, std::uint64_t> end_offsets_of(admin_api& cluster,
+                                                      const std::string& topic) {
+  std::map<std::uint32_t, std::uint64_t> ends;
+  try {
+    for (const auto& each : cluster.describe_topic(topic).partitions)
+      if (each.state == "leading")
+        ends[each.number] = each.next_offset.value;
+  } catch (const client_error&) {
+    return {};
+  }
+  return ends;
+}
+
+} // namespace
+
+closed_connection close_connection(admin_api& cluster,
+                                   const model::close_connection_request& request) {
+  const auto [answer, was_repeated] = cluster.send(model::erased(request));
+  // An earlier attempt, whose answer was lost, may have closed it.
+  if (!answer && !(was_repeated && answer.error().code == ec::not_found))
+    throw client_error{answer.error()};
+  return {request.node, request.id};
+}
+
+std::optional<kafka_group_view> describe_kafka_group(admin_api& cluster, const std::string& topic,
+                                                     const group_info& group) {
+  if (group.policy.kind != group_kind::offsets)
+    return std::nullopt;
+  auto view = members_of(cluster, topic, group);
+  std::map<std::uint32_t, std::string> owners;
+  for (const auto& member : view.members)
+    for (const auto partition : member.partitions)
+      owners[partition] = member.id;
+  const auto ends = end_offsets_of(cluster, topic);
+  for (const auto& each : group.partitions) {
+    kafka_partition_view row{
+        .partition = each.partition, .lag = each.ready, .member = owners[each.partition]};
+    if (each.committed)
+      row.committed = each.committed->value;
+    if (const auto end = ends.find(each.partition); end != ends.end())
+      row.end = end->second;
+    // The end was read later than the group's own count, and the three numbers should agree.
+    if (row.committed && row.end)
+      row.lag = *row.end - std::min(*row.end, *row.committed);
+    view.partitions.push_back(std::move(row));
+  }
+  return view;
+}
+
+} // namespace waybill::admin

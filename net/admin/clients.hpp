@@ -1,0 +1,37 @@
+// Connected clients: closing a connection, and one of Kafka's groups as its users know it.
+#pragma once
+
+#include "net/admin/operation.hpp"
+#include "net/model/clients.hpp"
+
+namespace waybill::admin {
+
+struct closed_connection {
+  std::string node;
+  std::uint64_t id = 0;
+  bool closed = true;
+};
+WAYBILL_HAS_TABLE(closed_connection);
+/// @throws client_error
+closed_connection close_connection(admin_api& cluster,
+                                   const model::close_connection_request& request);
+
+struct kafka_partition_view {
+  std::uint32_t partition = 0;
+  std::optional<std::uint64_t> committed{}, end{};
+  std::uint64_t lag = 0;
+  std::string member{}; ///< empty: none has it
+};
+struct kafka_group_view {
+  std::string state; ///< in Kafka's words, or `Unknown`
+  std::vector<model::group_member> members{};
+  std::vector<kafka_partition_view> partitions{};
+};
+WAYBILL_HAS_TABLE(kafka_group_view);
+
+/// What cannot be learned now is left out, so this does not throw. None: the group is not of the
+/// kind `offsets`.
+[[nodiscard]] std::optional<kafka_group_view>
+describe_kafka_group(admin_api& cluster, const std::string& topic, const group_info& group);
+
+} // namespace waybill::admin
