@@ -56,6 +56,7 @@ constexpr bool is_known(message_outcome x) { return x <= message_outcome::unknow
 constexpr bool is_known(alarm_level x) { return x <= alarm_level::critical; }
 constexpr bool is_known(group_wish::kind x) { return x <= group_wish::kind::reasons; }
 constexpr bool is_known(group_wish::subject x) { return x <= group_wish::subject::consumers; }
+constexpr bool is_known(connection_detail x) { return x <= connection_detail::amqp_totals; }
 constexpr bool is_known(failed_because x) {
   return x >= failed_because::nack && x <= failed_because::overflow;
 }

@@ -111,7 +111,7 @@ void serve(const model::list_group_members_request& request,
         if (!each.group_state.empty()) {
           const auto& client = each.connection;
           found.state = each.group_state;
-          found.members.push_back({each.name, client.client, administers ? client.user : "",
+          found.members.push_back({each.member_id, client.client, administers ? client.user : "",
                                    administers ? client.address : "", each.partitions});
         }
     }

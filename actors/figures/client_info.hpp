@@ -64,6 +64,7 @@ struct consumer_info {
   /// Of a member of one of Kafka's groups: its assignment, and the group's state in Kafka's words.
   std::vector<std::uint32_t> partitions{};
   std::string group_state{};
+  std::string member_id{}; ///< as the member knows it; `name` is a valid name
 };
 
 } // namespace waybill

@@ -22,6 +22,7 @@ void merge_consumer(consumer_info& to, const consumer_info& other) {
     to.connection = other.connection;
     to.partitions = other.partitions;
     to.group_state = other.group_state;
+    to.member_id = other.member_id;
   }
   to.subscriptions += other.subscriptions;
   to.prefetch += other.prefetch;
@@ -31,13 +32,14 @@ void merge_consumer(consumer_info& to, const consumer_info& other) {
 }
 
 group_part connections_for(const group_wish& request, std::vector<connection_info> all) {
-  std::erase_if(all, [&request](const connection_info& each) {
+  const bool only_amqp = request.detail != connection_detail::all_protocols;
+  std::erase_if(all, [&request, only_amqp](const connection_info& each) {
     const auto name = each.amqp ? std::string_view{each.amqp->name} : std::string_view{};
-    return (request.wants_channels && !each.amqp) ||
+    return (only_amqp && !each.amqp) ||
            !matches_any(request.pattern,
                         {each.user, each.address, each.client, name, each.protocol});
   });
-  const auto most = request.wants_channels ? amqp_connection_rows_max : client_rows_max;
+  const auto most = only_amqp ? amqp_connection_rows_max : client_rows_max;
   group_part part;
   part.is_truncated = all.size() > most;
   all.resize(std::min(all.size(), most));

@@ -8,7 +8,7 @@ namespace waybill {
 
 /// Rows in one node's answer.
 inline constexpr std::size_t client_rows_max = 2'000;
-/// The same for `group_wish::wants_channels`. Monitors count the rows.
+/// The same for AMQP's alone. Monitors count the rows.
 inline constexpr std::size_t amqp_connection_rows_max = 20'000, channel_rows_max = 100'000;
 
 /// Adds what another node or partition knows of the same consumer.

@@ -14,6 +14,11 @@ constexpr std::chrono::seconds traffic_sample_interval{2};
 
 } // namespace
 
+/// Each start begins elsewhere, so that an id from before a restart closes no other client.
+connection_registry::connection_registry()
+    : last_id_{static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
+                                          std::chrono::milliseconds{100} % 1'000'000)} {}
+
 std::vector<connection_info> connection_registry::connections() const {
   const std::lock_guard lock{guard_};
   std::vector<connection_info> all;
@@ -54,6 +59,16 @@ bool connection_registry::add_channels(std::vector<connection_info>& to, std::si
       most -= each.amqp->channels.size();
     }
   return true;
+}
+
+std::pair<std::uint64_t, std::uint64_t> connection_registry::count_amqp() const {
+  const std::lock_guard lock{guard_};
+  std::pair<std::uint64_t, std::uint64_t> counts{};
+  for (const auto& [id, each] : entries_) {
+    counts.first += each.info.amqp ? 1 : 0;
+    counts.second += each.channels.size();
+  }
+  return counts;
 }
 
 std::optional<connection_info> connection_registry::close(std::uint64_t id,

@@ -30,12 +30,16 @@ struct connection_controls {
 /// Any thread.
 class connection_registry {
 public:
+  connection_registry();
+
   /// Without traffic and channels.
   [[nodiscard]] std::vector<connection_info> connections() const;
   /// Adds the traffic, with the mean rates since an earlier call or since the connection opened.
   void add_traffic(std::vector<connection_info>& to, wall_time now);
   /// @returns false: there are more than `most`, and some are left out
   bool add_channels(std::vector<connection_info>& to, std::size_t most) const;
+  /// The AMQP connections, and their channels.
+  [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> count_amqp() const;
   /// Starts to close it, if `can_close`. None: there is no such connection.
   std::optional<connection_info> close(std::uint64_t id, const std::string& reason);
   /// One for each subscription, without what only the leaders know.
@@ -65,7 +69,7 @@ private:
   mutable std::mutex guard_;
   std::map<std::uint64_t, entry> entries_;
   std::map<std::string, group_members> members_;
-  std::uint64_t last_id_ = 0;
+  std::uint64_t last_id_;
 };
 
 /// Lists a connection for as long as this object lives. Any thread.

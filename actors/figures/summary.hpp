@@ -112,10 +112,13 @@ struct node_summary {
 
 // ---- Requests to all nodes ----------------------------------------------------------------------
 
+/// What a request for connections gets. The lists of AMQP's may be longer.
+enum class connection_detail : std::uint8_t { all_protocols, amqp, amqp_channels, amqp_totals };
+
 struct connection_closing {
   std::string node;
   std::uint64_t id = 0;
-  std::string reason{}; ///< for the client, where its protocol has room
+  std::string reason{}; ///< for the client, if its protocol can carry one
 };
 
 struct group_wish {
@@ -131,8 +134,7 @@ struct group_wish {
   subject about = subject::group;
   std::string topic_name{}; ///< for consumers; empty, like `group`: all
   std::string pattern{};    ///< for connections and consumers; empty: all
-  /// For connections: only those of AMQP, more of them, and with their channels.
-  bool wants_channels = false;
+  connection_detail detail = connection_detail::all_protocols;
   /// For connections: that node closes this one, and lists no other.
   std::optional<connection_closing> close{};
 };
@@ -180,6 +182,7 @@ struct group_part {
   std::vector<consumer_info> consumers{};
   bool is_truncated = false;  ///< the node has more connections or consumers
   bool knows_closing = false; ///< as `knows_subject`
+  std::uint64_t amqp_connections = 0, amqp_channels = 0; ///< for `amqp_totals`
 };
 
 } // namespace waybill
@@ -209,5 +212,5 @@ struct group_part {
   X(channel_info, 7)                                                                               \
   X(amqp_connection_info, 5)                                                                       \
   X(connection_info, 13, 9, 9)                                                                     \
-  X(consumer_info, 11, 9, 9)                                                                       \
-  X(group_part, 13, 7, 12)
+  X(consumer_info, 12, 9, 9)                                                                       \
+  X(group_part, 15, 7, 12)

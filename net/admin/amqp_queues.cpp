@@ -41,7 +41,7 @@ WAYBILL_TABLE(amqp_queue_details, "AmqpQueueDetails", "",
                   WAYBILL_JSON(durable, "durable"),
                   WAYBILL_JSON(bindings, "bindings"),
                   WAYBILL_JSON(settings, "settings",
-                               "What is in effect, of the arguments and the policy"),
+                               "What the arguments and the policy give together"),
                   WAYBILL_JSON(policies, "policies",
                                "All that match, by priority and name. Only the first one applies"),
               });

@@ -16,7 +16,7 @@ WAYBILL_TABLE(
         WAYBILL_JSON(partition, "partition"),
         WAYBILL_JSON(committed, "committed", "Null: no offset was committed").or_null(),
         WAYBILL_JSON(end, "end", "The next record's offset; null: not known now").or_null(),
-        WAYBILL_JSON(lag, "lag"),
+        WAYBILL_JSON(lag, "lag", "Null: the partition does not respond").or_null(),
         WAYBILL_JSON(member, "member", "Null: it is not assigned").or_null(),
     });
 WAYBILL_TABLE(kafka_group_view, "KafkaGroup", "A group of the kind `offsets`, in one topic",
@@ -41,17 +41,18 @@ kafka_group_view members_of(admin_api& cluster, const std::string& topic, const 
   }
 }
 
-std::map<std::uint32_t, std::uint64_t> end_offsets_of(admin_api& cluster,
-                                                      const std::string& topic) {
-  std::map<std::uint32_t, std::uint64_t> ends;
+/// With a row for every partition, also for those that do not respond.
+std::map<std::uint32_t, kafka_partition_view> end_offsets_of(admin_api& cluster,
+                                                             const std::string& topic) {
+  std::map<std::uint32_t, kafka_partition_view> rows;
   try {
     for (const auto& each : cluster.describe_topic(topic).partitions)
-      if (each.state == "leading")
-        ends[each.number] = each.next_offset.value;
+      rows[each.number].end =
+          each.state == "leading" ? std::optional{each.next_offset.value} : std::nullopt;
   } catch (const client_error&) {
     return {};
   }
-  return ends;
+  return rows;
 }
 
 } // namespace
@@ -74,17 +75,17 @@ std::optional<kafka_group_view> describe_kafka_group(admin_api& cluster, const s
   for (const auto& member : view.members)
     for (const auto partition : member.partitions)
       owners[partition] = member.id;
-  const auto ends = end_offsets_of(cluster, topic);
+  auto rows = end_offsets_of(cluster, topic);
   for (const auto& each : group.partitions) {
-    kafka_partition_view row{
-        .partition = each.partition, .lag = each.ready, .member = owners[each.partition]};
+    auto& row = rows[each.partition];
     if (each.committed)
       row.committed = each.committed->value;
-    if (const auto end = ends.find(each.partition); end != ends.end())
-      row.end = end->second;
     // The end was read later than the group's own count, and the three numbers should agree.
-    if (row.committed && row.end)
-      row.lag = *row.end - std::min(*row.end, *row.committed);
+    row.lag = row.committed && row.end ? *row.end - std::min(*row.end, *row.committed) : each.ready;
+  }
+  for (auto& [number, row] : rows) {
+    row.partition = number;
+    row.member = owners[number];
     view.partitions.push_back(std::move(row));
   }
   return view;

@@ -19,8 +19,8 @@ closed_connection close_connection(admin_api& cluster,
 struct kafka_partition_view {
   std::uint32_t partition = 0;
   std::optional<std::uint64_t> committed{}, end{};
-  std::uint64_t lag = 0;
-  std::string member{}; ///< empty: none has it
+  std::optional<std::uint64_t> lag{}; ///< none: the partition does not respond
+  std::string member{};               ///< empty: none has it
 };
 struct kafka_group_view {
   std::string state; ///< in Kafka's words, or `Unknown`

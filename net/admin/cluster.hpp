@@ -11,9 +11,10 @@ struct node_alarm {
   std::string_view node;
 };
 WAYBILL_HAS_TABLE(node_alarm);
-/// The name with which an alarm's subject begins, as in `orders#0, group billing`.
+/// The topic in an alarm's subject, such as `the length of orders#0, group billing`.
 [[nodiscard]] inline std::string topic_in_subject(const std::string& subject) {
-  return subject.substr(0, subject.find_first_of("#,"));
+  const auto head = subject.substr(0, subject.find_first_of("#,"));
+  return head.substr(head.rfind(' ') + 1);
 }
 /// The backups and standbys that have reported to the cluster.
 [[nodiscard]] std::vector<backup_status> list_backups(admin_api& cluster);

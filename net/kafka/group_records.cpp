@@ -7,6 +7,7 @@ namespace waybill::kafka {
 namespace {
 
 constexpr std::size_t listed_members_max = 1'000; ///< of a group, times their topics
+constexpr std::size_t member_id_bytes_shown = 255;
 
 std::vector<std::uint32_t> partitions_in(const partition_names& all, const std::string& topic) {
   std::vector<std::uint32_t> found;
@@ -29,7 +30,8 @@ group_members members_to_show(const group_state& state, std::size_t listed_max) 
              .name = group_name_of(id),
              .subscriptions = 1,
              .connection = {"kafka", member.user, {}, member.address, member.client_id},
-             .partitions = partitions_in(assigned, topic)});
+             .partitions = partitions_in(assigned, topic),
+             .member_id = id.substr(0, member_id_bytes_shown)});
   }
   return shown;
 }

@@ -121,6 +121,9 @@ def the_real_address_counts(b: Balanced) -> None:
                  for name, network in (("far", "192.0.2.0/24"), ("near", "127.0.0.0/8")))
     api = Api(f"127.0.0.1:{b.balanced['http']}", tls=b.tls())
     api.with_token(far).get("/v1/topics/jobs")
+    checks = [api.with_token(far).unchecked("GET", f"/api/health/checks/certificate-expiration/{each}").status
+              for each in ("1/days", "200/years")]
+    must("the certificates are valid for a day, and not for ever", checks == [200, 503], checks)
     api.refused(401, "not_allowed", "GET", "/v1/session", headers={"Authorization": f"Bearer {near}"})
     must("a token holds in its network alone", b.native(far, "topic", "list")[0] == 0 != b.native(near, "topic", "list")[0])
     for listener in "amqp", "amqps":

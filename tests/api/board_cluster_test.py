@@ -3,6 +3,7 @@
 
 Example: tests/api/board_cluster_test.py --bin build/release/apps
 """
+import json
 import pathlib
 import subprocess
 import time
@@ -105,6 +106,9 @@ def a_node_is_listed_when_it_is_gone_and_without_http(three: Three, api: Api) ->
     until("only that node is missing", lambda: missing(api.get("/v1/topics")) == ["2"] and is_whole(api, 60))
     gone = api.items("/v1/nodes")[1]
     must("it is marked", gone["stale"] and (gone["leaders"], gone["replicas"]) == (0, 6) and gone["http_address"], gone)
+    rows = json.loads(api.unchecked("GET", "/api/nodes").body)
+    must("the management API agrees", [each["running"] for each in rows] == [True, False, True], rows)
+    must("no further node may stop", api.unchecked("GET", "/api/health/checks/node-is-quorum-critical").status == 503)
     until("alarms come from another node", lambda: any(each["node"] == "3" for each in api.items("/v1/alarms/changes")))
 
     words = [each for each in words if not each.startswith("--http.listen=")]

@@ -63,7 +63,7 @@ export const brokersTerms: Tests = {
 
     await page.setViewportSize(desk);
     await toScreen(page, "Connections");
-    await sees(row(page, "mailer <eu>"), /127\.0\.0\.1:\d+ AMQP 1 channel in \/ .*B\/s .*B\/s/);
+    await sees(row(page, "mailer <eu>"), /AMQP 1 channel .* 127\.0\.0\.1:\d+ .*B\/s .*B\/s/);
     await inspect(scene, "connections-of-amqp");
     await page.setViewportSize(desk);
     await press(row(page, "mailer <eu>"), "Close …");

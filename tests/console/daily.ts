@@ -42,8 +42,8 @@ export const daily: Tests = {
     await sees(row(page, "archiver"), new RegExp(`orders / archive HTTP to node ${node} \\S+ at 127.0.0.1 7 0 `));
     await sees(row(page, "crm-7"), new RegExp(`orders / billing none; holds leases – ${heldCount} `));
     await toScreen(page, "Connections");
-    await page.getByLabel("Client, address, user").fill("take");
-    await sees(page.locator("tbody"), new RegExp(`^\\s?waiting take 127.0.0.1 HTTP .* node ${node} 1 `));
+    await page.getByLabel("Name, address, user").fill("take");
+    await sees(page.locator("tbody"), new RegExp(`^\\s?waiting take HTTP .* 127.0.0.1:\\d+ node ${node} 1 `));
     ended.abort();
     await waiting;
     await sees(page.getByRole("main"), "Nothing matches");

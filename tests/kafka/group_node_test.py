@@ -88,15 +88,16 @@ def all_tools_show_one_lag(node: Node) -> None:
         must("HTTP lists the member", [each["consumer"][:5] for each in rows] == ["till-"], rows)
         group = listed_groups(node.kafka)["billing"]
         must("so does DescribeGroups", (group.state, [each.client_id for each in group.members]) == ("Stable", ["till"]))
-        with Member(node.kafka, "billing", "orders", {"client.id": "audit"}) as other:
+        with Member(node.kafka, "billing", "orders", {"client.id": "audit app"}) as other:
             await_shares(2, member, other)
             shown = node.waybill.objects("group", "describe", "orders", "billing")[0]["kafka"]
             shares = {each["client_id"]: each["partitions"] for each in shown["members"]}
-            must("each member has its partitions", shares == {"till": member.partitions(), "audit": other.partitions()}, shown)
+            must("each member has its partitions", shares == {"till": member.partitions(), "audit app": other.partitions()},
+                 shown)
             rows = [(each["committed"], each["end"], each["lag"], each["member"].partition("-")[0])
                     for each in shown["partitions"]]
             must("each partition has its offsets and its member",
-                 rows == [(4, 10, 6, "till" if shares["till"] == [each] else "audit") for each in (0, 1)], rows)
+                 rows == [(4, 10, 6, "till" if shares["till"] == [each] else "audit app") for each in (0, 1)], rows)
             must("HTTP agrees", json.loads(ask_http(HTTP, "/v1/topics/orders/groups/billing")[1])["kafka"] == shown)
             text = node.waybill.call("group", "describe", "orders", "billing")
             must("people see Kafka's columns", "State: Stable" in text and "COMMITTED" in text and "UNACKED" not in text, text)
@@ -126,6 +127,17 @@ def users_see_and_delete_only_what_is_granted(node: Node) -> None:
     token = node.waybill.objects("user", "add", "till", "--token", "--consume", "orders/billing", "--manage", "other")[0]["token"]
     login = {"security.protocol": "SASL_PLAINTEXT", "sasl.mechanism": "PLAIN", "sasl.username": "till", "sasl.password": token}
     must("other groups are hidden", listed_groups(node.kafka, login).keys() & {"billing", "by hand"} == {"billing"})
+    with Member(node.kafka, "billing", "orders") as member:
+        await_shares(2, member)
+        secret = node.log.with_name("token")
+        secret.touch(0o600)
+        secret.write_text(token)
+        shown, = node.waybill.objects("group", "describe", "orders", "billing", "--secret-file", secret)
+        must("a member's user and address are hidden",
+             [(each["user"], each["address"]) for each in shown["kafka"]["members"]] == [(None, None)], shown)
+        for each in node.waybill.objects("connection", "list", "--match", "kafka"):
+            node.waybill.try_call("connection", "close", each["node"], str(each["id"]))
+        member.commit(4)  # over a new connection
     code = delete_group(node, "billing", security_protocol="SASL_PLAINTEXT", sasl_mechanism="PLAIN",
                         sasl_plain_username="till", sasl_plain_password=token)
     must("deleting needs `manage`", code == KafkaError.GROUP_AUTHORIZATION_FAILED, code)

@@ -81,10 +81,13 @@ static group_part serve_connections(const group_wish& request, const node_contex
                                     wall_time now) {
   auto& registry = *node.figures->clients;
   group_part part;
-  if (!request.close) {
+  if (request.detail == connection_detail::amqp_totals) {
+    std::tie(part.amqp_connections, part.amqp_channels) = registry.count_amqp();
+  } else if (!request.close) {
     part = connections_for(request, registry.connections());
     registry.add_traffic(part.connections, now);
-    if (request.wants_channels && !registry.add_channels(part.connections, channel_rows_max))
+    if (request.detail == connection_detail::amqp_channels &&
+        !registry.add_channels(part.connections, channel_rows_max))
       part.is_truncated = true;
   } else if (request.close->node == node.node) {
     if (auto closed = registry.close(request.close->id, request.close->reason))

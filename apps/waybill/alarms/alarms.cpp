@@ -54,8 +54,12 @@ std::string alarm_text(const alarm_info& a, const std::string& node, std::string
   const auto head = iso_time(a.raised ? a.since : a.at) + "  " +
                     (a.raised ? words(a.level) : "over") + "  " +
                     (node.empty() ? "" : words(node) + "  ");
-  auto text = words(a.name) + " (" +
-              (queue.empty() ? words(subject_text(a.subject)) : "queue " + queue) + ")";
+  const auto details = a.subject.substr(std::min(a.subject.find(','), a.subject.size()));
+  const auto subject =
+      queue.empty() ? words(subject_text(a.subject))
+                    : words(a.subject.substr(0, a.subject.find(topic_in_subject(a.subject)))) +
+                          "queue " + queue + (details == ", group queue" ? "" : words(details));
+  auto text = words(a.name) + " (" + subject + ")";
   if (a.raised)
     text += ": " + words(sentence(a.detail)) + (a.advice == advice ? "" : " " + words(a.advice));
   else if (!a.detail.empty())

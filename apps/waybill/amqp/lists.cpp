@@ -72,7 +72,7 @@ status show_queues(context& c, const amqp_selection& only) {
 
 std::string policies_text(const std::vector<amqp_policy_view>& policies) {
   if (policies.empty())
-    return "No policy matches it.\n";
+    return "No policy matches its name and type.\n";
   table t{{{"POLICY"}, {"PATTERN"}, {"PRIORITY", align::right}, {"APPLIES"}, {"DEFINITION"}}};
   for (const auto& each : policies)
     t.add({amqp_text(each.policy), amqp_text(each.pattern), std::to_string(each.priority),
@@ -95,15 +95,19 @@ status show_queue(context& c, const queue_choice& which) {
     bindings.add({amqp_text(each.source),
                   each.routing_key.empty() ? "(empty)" : amqp_text(each.routing_key),
                   amqp_table_text(each.arguments)});
-  table settings{{{"SETTING"}, {"IN EFFECT"}, {"FROM"}}};
+  table settings{{{"SETTING"}, {"VALUE"}, {"FROM"}}};
   for (const auto& each : details.settings)
     settings.add({amqp_text(each.name), amqp_text(each.value), each.source});
   answer(c, json_of(details),
          "Queue " + amqp_name_text(which.name, which.vhost) + ": " + amqp_text(details.type) +
              (details.durable ? ", durable" : ", transient") +
-             "\nDeclared: " + declared_as(details.queue) +
-             "\nTopic: " + amqp_text(details.queue.topic) + "\n\n" + bindings.text() + "\n" +
-             (settings.empty() ? "" : settings.text() + "\n") + policies_text(details.policies));
+             "\nFeatures: " + declared_as(details.queue) +
+             (details.queue.exclusive ? "" : "\nTopic: " + amqp_text(details.queue.topic)) +
+             "\n\n" + bindings.text() + "\n" +
+             (settings.empty() ? ""
+                               : settings.text() + "`waybill group set` overrides these; `waybill "
+                                                   "group describe` shows the result.\n\n") +
+             policies_text(details.policies));
   return status::done;
 }
 

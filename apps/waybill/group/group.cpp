@@ -170,7 +170,7 @@ std::string kafka_group_text(const kafka_group_view& group) {
                     {"MEMBER", align::left, overlong::is_cut}}};
   for (const auto& each : group.partitions)
     partitions.add({std::to_string(each.partition), offset(each.committed), offset(each.end),
-                    grouped(each.lag),
+                    each.lag ? grouped(*each.lag) : "unknown",
                     each.member.empty() ? "-" : printable(each.member, id_characters_max)});
   table members{{{"MEMBER", align::left, overlong::is_cut}, {"CLIENT"}, {"HOST"}, {"PARTITIONS"}}};
   for (const auto& each : group.members) {

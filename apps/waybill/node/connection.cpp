@@ -88,8 +88,11 @@ void add_connection_commands(command_spec& app, context& c) {
       ->check(whole_number(1, UINT64_MAX));
   close->add_option("--reason", closing->reason, "What an AMQP client is told; at most 200 bytes")
       ->type_name("TEXT");
-  close->footer("Its unacknowledged messages are delivered again. Most clients reconnect; to keep "
-                "one out, revoke its token or its grants.\nExample: waybill connection close 1 17 "
+  close->footer("It is as if the client had gone. Its unacknowledged messages are delivered again, "
+                "which for a native consumer counts as an attempt. An AMQP client's exclusive "
+                "queues, and auto-delete queues that lose their last consumer, are deleted with "
+                "their messages. Most clients reconnect; to keep one out, revoke its token or its "
+                "grants.\nExample: waybill connection close 1 17 "
                 "--reason 'stuck consumer'");
   close->callback([closing, &c] { c.run = [closing, &c] { return close_one(c, *closing); }; });
 }

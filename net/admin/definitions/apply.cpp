@@ -115,10 +115,11 @@ void finish_topic(admin_api& cluster, const topic_with_groups& wanted,
     }
   }
   if (const auto keep = topic.request.retention.keep; keep < keep_for_new_groups)
-    ask(cluster, model::set_topic_request{.name = topic.name,
-                                          .retention = {.keep = keep.value_or(milliseconds{0})},
-                                          .if_keep = change.is_new() ? temporary_keep(topic.request)
-                                                                     : keep_for_new_groups});
+    ask_further(cluster,
+                model::set_topic_request{.name = topic.name,
+                                         .retention = {.keep = keep.value_or(milliseconds{0})},
+                                         .if_keep = change.is_new() ? temporary_keep(topic.request)
+                                                                    : keep_for_new_groups});
 }
 
 void create_with_groups(admin_api& cluster, const topic_with_groups& wanted,

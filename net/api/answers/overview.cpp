@@ -109,7 +109,8 @@ WAYBILL_TABLE(books_sum, "BooksSum", "Partitions by audit result",
                   WAYBILL_JSON(balance, "balance"),
                   WAYBILL_JSON(oldest_check, "oldest_check").or_null(),
               });
-WAYBILL_TABLE(alarm_row, "AlarmRow", "The fields of `waybill alarms --json`, plus `stale`",
+WAYBILL_TABLE(alarm_row, "AlarmRow",
+              "The fields of `waybill alarms --json`, plus `stale` and the queue",
               {WAYBILL_JSON(alarm, "*"), WAYBILL_JSON(stale, "stale", "Its node is not responding"),
                WAYBILL_JSON(queue, "queue",
                             "The AMQP queue, if the subject's topic has another name")
@@ -182,6 +183,8 @@ WAYBILL_TABLE(
         WAYBILL_JSON(protocol, "protocol").or_null(),
         WAYBILL_JSON(user, "user", "null unless the caller is an administrator").or_null(),
         WAYBILL_JSON(address, "address", "Likewise").or_null(),
+        WAYBILL_JSON(queue, "queue", "The AMQP queue, if its topic has another name").or_absent(),
+        WAYBILL_JSON(vhost, "vhost", "That queue's virtual host").or_absent(),
     });
 
 WAYBILL_TABLE(

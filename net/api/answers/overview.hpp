@@ -133,6 +133,7 @@ struct consumer_row {
   wall_time unacked_since{};
   bool silent = false;
   std::optional<std::string_view> node{}, protocol{}, user{}, address{};
+  std::string queue{}, vhost{}; ///< as in `topic_info`
 };
 WAYBILL_HAS_TABLE(consumer_row);
 

@@ -1,9 +1,9 @@
 // The AMQP connections of all nodes that respond, and their channels.
-#include "actors/figures/client_lists.hpp"
 #include "net/admin/clients.hpp"
 #include "net/api/management/rows.hpp"
 #include "net/frontend/request_dispatcher.hpp"
 
+#include <charconv>
 #include <cmath>
 
 namespace waybill::api::management {
@@ -21,46 +21,49 @@ struct amqp_client {
   [[nodiscard]] std::string name() const { return std::to_string(info.id) + "@" + node; }
 };
 
-/// A monitor sees all connections, and others their own. None: a node has too many to list.
-std::optional<std::vector<amqp_client>> find_amqp_clients(const request& asked) {
+/// The answers of all nodes that run this release and respond. Monitors count the rows, so a list
+/// that lacks some is an error.
+result<group_parts> ask_responding_nodes(const request& asked, connection_detail detail,
+                                         const std::string& user) {
+  const auto known = value_of(asked.node.requests->cluster_metrics(known_nodes_age_max));
+  auto parts = value_of(asked.node.requests->ask_nodes({.topic = {},
+                                                        .group = {},
+                                                        .about = group_wish::subject::connections,
+                                                        .pattern = user,
+                                                        .detail = detail}));
+  for (const auto& each : known->nodes)
+    if (const auto found = parts.find(each.node.name);
+        found != parts.end() && !found->second && !each.late.is_stale)
+      return failure{ec::overloaded, "node " + each.node.name +
+                                         " has not listed its connections in time; try again"};
+  std::erase_if(parts,
+                [](const auto& each) { return !each.second || !each.second->knows_closing; });
+  if (std::ranges::any_of(parts, [](const auto& each) { return each.second->is_truncated; }))
+    return failure{ec::limit_reached,
+                   "a node has more than 20,000 AMQP connections or 100,000 channels: use "
+                   "/metrics, or `waybill connection list --match`"};
+  return parts;
+}
+
+/// A monitor sees all connections, and others their own.
+std::vector<amqp_client> amqp_clients(const request& asked, connection_detail detail) {
+  if (asked.vhost)
+    static_cast<void>(asked.definitions());
+  const auto& user = asked.by.who().user;
   const bool monitors = allows(asked.by.grants(), need{need::kind::oversee});
   const bool administers = allows(asked.by.grants(), need{});
-  // This tells the node which others there are.
-  static_cast<void>(value_of(asked.node.requests->cluster_metrics(known_nodes_age_max)));
-  const auto parts =
-      value_of(asked.node.requests->ask_nodes({.topic = {},
-                                               .group = {},
-                                               .about = group_wish::subject::connections,
-                                               .wants_channels = true}));
   std::vector<amqp_client> all;
-  for (const auto& [node, part] : parts) {
-    if (!part || !part->knows_closing) // an older release does not tell what is AMQP's
-      continue;
-    if (part->is_truncated)
-      return std::nullopt;
-    for (const auto& each : part->connections) {
-      const bool is_own = each.user == asked.by.who().user;
-      if (each.amqp && (monitors || is_own) &&
+  for (const auto& [node, part] :
+       value_of(ask_responding_nodes(asked, detail, monitors ? "" : user)))
+    for (const auto& each : part->connections)
+      if (each.amqp && (monitors || each.user == user) &&
           asked.vhost.value_or(each.amqp->vhost) == each.amqp->vhost)
-        all.push_back({node, each, administers || is_own});
-    }
-  }
+        all.push_back({node, each, administers || each.user == user});
   return all;
 }
 
-std::vector<amqp_client> amqp_clients(const request& asked) {
-  if (asked.vhost)
-    static_cast<void>(asked.definitions());
-  auto all = find_amqp_clients(asked);
-  if (!all) // monitors count the rows
-    throw problem{{ec::limit_reached,
-                   "a node has more than 20,000 AMQP connections or 100,000 channels: use "
-                   "/metrics, or `waybill connection list --match`"}};
-  return *std::move(all);
-}
-
-amqp_client named_client(const request& asked) {
-  for (auto& each : amqp_clients(asked))
+amqp_client named_client(const request& asked, connection_detail detail) {
+  for (auto& each : amqp_clients(asked, detail))
     if (each.name() == *asked.name)
       return std::move(each);
   throw no_such("connection", *asked.name);
@@ -125,16 +128,16 @@ void add_channel_rows(json& rows, const amqp_client& client) {
 
 reply get_connections(const request& asked) {
   if (asked.name)
-    return connection_json(named_client(asked));
+    return connection_json(named_client(asked, connection_detail::amqp));
   auto rows = json::array();
-  for (const auto& each : amqp_clients(asked))
+  for (const auto& each : amqp_clients(asked, connection_detail::amqp))
     rows.push_back(connection_json(each));
   return rows;
 }
 
 reply get_channels(const request& asked) {
   auto rows = json::array();
-  for (const auto& each : amqp_clients(asked))
+  for (const auto& each : amqp_clients(asked, connection_detail::amqp_channels))
     if (!asked.name || asked.name->starts_with(each.name() + " "))
       add_channel_rows(rows, each);
   if (!asked.name)
@@ -147,25 +150,35 @@ reply get_channels(const request& asked) {
 
 reply get_connection_channels(const request& asked) {
   auto rows = json::array();
-  add_channel_rows(rows, named_client(asked));
+  add_channel_rows(rows, named_client(asked, connection_detail::amqp_channels));
   return rows;
 }
 
 reply delete_connection(const request& asked) {
   asked.by.require(need{});
-  const auto client = named_client(asked);
-  admin::close_connection(asked.cluster(), {client.node, client.info.id, asked.given_reason});
+  const std::string_view name = *asked.name;
+  const auto at = std::min(name.find('@'), name.size());
+  const auto node = name.substr(std::min(at + 1, name.size()));
+  std::uint64_t id = 0;
+  const auto read = std::from_chars(name.data(), name.data() + at, id);
+  if (read.ec != std::errc{} || read.ptr != name.data() + at || !is_valid_name(node))
+    throw no_such("connection", *asked.name);
+  admin::close_connection(asked.cluster(), {std::string{node}, id, asked.given_reason});
   return {json(), 204};
 }
 
 json connection_totals(const request& asked) {
-  const auto all = find_amqp_clients(asked);
-  if (!all)
+  if (!allows(asked.by.grants(), need{need::kind::oversee}))
     return json::object();
-  std::uint64_t channels = 0;
-  for (const auto& each : *all)
-    channels += each.amqp().channel_count;
-  return {{"connections", all->size()}, {"channels", channels}};
+  const auto parts = ask_responding_nodes(asked, connection_detail::amqp_totals, "");
+  if (!parts)
+    return json::object();
+  std::uint64_t connections = 0, channels = 0;
+  for (const auto& [node, part] : *parts) {
+    connections += part->amqp_connections;
+    channels += part->amqp_channels;
+  }
+  return {{"connections", connections}, {"channels", channels}};
 }
 
 } // namespace waybill::api::management

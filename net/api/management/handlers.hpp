@@ -71,7 +71,7 @@ template <class Definition>
 [[nodiscard]] reply get_channels(const request& asked);
 [[nodiscard]] reply get_connection_channels(const request& asked);
 [[nodiscard]] reply delete_connection(const request& asked);
-/// `connections` and `channels`, of those that the caller may see; empty: there are too many.
+/// `connections` and `channels`, of all nodes. Empty: the caller is no monitor, or a node is late.
 [[nodiscard]] json connection_totals(const request& asked);
 
 // changes.cpp

@@ -146,6 +146,7 @@ reply check_protocol(const request& asked) {
 }
 
 reply check_certificates(const request& asked) {
+  asked.by.require({need::kind::oversee});
   static constexpr std::pair<std::string_view, int> units[]{
       {"days", 1}, {"weeks", 7}, {"months", 30}, {"years", 365}};
   const auto* const unit =

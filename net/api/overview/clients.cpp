@@ -19,6 +19,8 @@ json consumer_row(const glance& by, const cluster_consumer& consumer) {
   const auto& each = consumer.info;
   shown::consumer_row row{each.topic,    each.group,   each.name,          each.subscriptions,
                           each.prefetch, each.unacked, each.unacked_since, each.is_silent};
+  if (const auto* const topic = by.picture()->find(each.topic))
+    std::tie(row.queue, row.vhost) = by.queue_of(*topic);
   if (each.subscriptions == 0)
     return json_of(row);
   row.node = consumer.node;

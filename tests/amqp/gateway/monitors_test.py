@@ -42,6 +42,8 @@ def nagios_works_with_a_monitoring_user(node: Node, broker: Broker) -> str:
                 (OK, "disk_free_alarm", ("watermark", *NODE))):
             status, said = check(broker, token, *words)
             must(f"check_rabbitmq_{words[0]} ends with {wanted}", status == wanted and text in said, (status, said))
+        totals = broker.expect(200, "GET", "overview", login=f"nagios:{token}")["object_totals"]
+        must("the overview counts both", (totals["connections"], totals["channels"]) == (1, 1), totals)
         watched, = broker.expect(200, "GET", "connections", login=f"nagios:{token}")
         must("a monitor sees no user and no address", not {"user", "peer_host", "client_properties"} & watched.keys(), watched)
         must("a user sees its own", broker.expect(200, "GET", "connections", login=f"shop:{secret}")[0]["user"] == "shop")

@@ -1,4 +1,5 @@
 // Operations of several calls, on a cluster that fails after the first ones.
+#include "net/admin/clients.hpp"
 #include "net/admin/transactions.hpp"
 #include "net/admin/trash.hpp"
 #include "net/model/calls.hpp"
@@ -37,7 +38,40 @@ public:
   }
 };
 
+/// Is of a release without `listGroupMembers`, and the second of two partitions has no leader.
+class older_cluster final : public admin_api {
+public:
+  model::call_outcome send(const model::any_request& request) override {
+    if (request.call != &model::describe_topic_request::call)
+      return {failure{ec::version_unsupported, "it has no such call"}};
+    topic_info topic;
+    topic.partitions.resize(2);
+    topic.partitions[0].state = "leading";
+    topic.partitions[0].next_offset = message_offset{10};
+    topic.partitions[1].number = 1;
+    return {model::erased_answer<model::describe_topic_request>(std::move(topic))};
+  }
+  std::vector<std::shared_ptr<void>>
+  send_all(const std::vector<model::any_request>& requests) override {
+    return std::vector<std::shared_ptr<void>>(requests.size());
+  }
+};
+
 } // namespace
+
+TEST_CASE("what a cluster cannot tell of a Kafka group is shown as unknown") {
+  older_cluster cluster;
+  group_info group;
+  group.policy.kind = group_kind::offsets;
+  group.partitions.emplace_back().consumers = 1;
+  group.partitions[0].committed = message_offset{4};
+  const auto view =
+      admin::describe_kafka_group(cluster, "orders", group).value_or(admin::kafka_group_view{});
+  CHECK(view.state == "Unknown");
+  REQUIRE(view.partitions.size() == 2);
+  CHECK(view.partitions[0].lag == 6U);
+  CHECK_FALSE(view.partitions[1].lag);
+}
 
 TEST_CASE("an interrupted restore lists the items that it has not tried") {
   failing_trash cluster;

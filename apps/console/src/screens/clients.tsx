@@ -3,7 +3,7 @@ import { linkTo, useQuery } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
-import { NodeLink, NotKnown, OlderNodes } from "../parts/figures";
+import { groupNameOf, linkToGroup, NodeLink, NotKnown, OlderNodes } from "../parts/figures";
 import { Action, Field } from "../parts/forms";
 import { Card, Empty, Notice, Screen, When } from "../parts/layout";
 import { List } from "../parts/list";
@@ -74,13 +74,19 @@ const CloseConnection = ({ row }: { row: Connection }) => (
       <Foreign text={row.name ?? row.client} most={80} /> at {addressOf(row.address, row.port)} is disconnected, and its
       unacked messages are delivered again. Most clients reconnect.
     </p>
-    {row.protocol === "amqp" && <Field label="Reason, for the client" name="reason" maxLength={200} />}
+    {row.protocol === "amqp" && (
+      <>
+        <Notice>
+          Its exclusive queues are deleted with their messages. So is an auto-delete queue that loses its last consumer.
+        </Notice>
+        <Field label="Reason, for the client" name="reason" maxLength={200} />
+      </>
+    )}
   </Action>
 );
 
 const connectionColumns: Column<Connection>[] = [
   { title: "Client", cell: (row) => <ClientName row={row} /> },
-  { title: "Address", cell: (row) => addressOf(row.address, row.port) },
   {
     title: "Protocol",
     cell: (row) => (
@@ -88,29 +94,31 @@ const connectionColumns: Column<Connection>[] = [
         {protocols[row.protocol] ?? row.protocol} {row.tls && <None>with TLS</None>}
         {row.vhost !== null && (
           <p class="quiet">
-            {counted(row.channels, "channel")} in <Foreign text={row.vhost} />
+            <Foreign text={counted(row.channels, "channel") + (row.vhost === "/" ? "" : ` in ${row.vhost}`)} />
           </p>
         )}
       </>
     ),
   },
   {
-    title: "User",
+    title: "User and address",
+    look: "wide",
     cell: (row) => (
       <>
         <Foreign text={row.user} /> {!["owner", "nothing"].includes(row.login) && <None>({row.login})</None>}
+        <p class="quiet">{addressOf(row.address, row.port)}</p>
       </>
     ),
   },
   { title: "Node", cell: (row) => <NodeLink node={row.node} /> },
   { title: "Consumers", look: "number", cell: (row) => <Count of={row.consumers} /> },
   {
-    title: "From client",
+    title: "Received",
     look: "number",
     cell: ({ traffic }) => <Traffic bytes={traffic?.received_bytes} perSecond={traffic?.received_bytes_per_s} />,
   },
   {
-    title: "To client",
+    title: "Sent",
     look: "number",
     cell: ({ traffic }) => <Traffic bytes={traffic?.sent_bytes} perSecond={traffic?.sent_bytes_per_s} />,
   },
@@ -152,7 +160,7 @@ export function Connections() {
           >
             {(page) => <ConnectionTable page={page} />}
           </List>
-          <p class="quiet">Short HTTP requests are not listed.</p>
+          <p class="quiet">Received and Sent are seen from the node. Short HTTP requests are not listed.</p>
         </>
       )}
     </Screen>
@@ -172,9 +180,9 @@ const consumerName: Column<Consumer> = {
 
 const consumerGroup: Column<Consumer> = {
   title: "Topic / group",
-  cell: ({ topic, group }) => (
-    <a href={linkTo("group", { topic, group })}>
-      {topic} / {group}
+  cell: (row) => (
+    <a href={linkToGroup(row)}>
+      <Foreign text={groupNameOf(row)} />
     </a>
   ),
 };

@@ -25,8 +25,8 @@ export function KafkaPartitions({ group }: { group: KafkaGroup }) {
     { title: "Partition", cell: (row) => row.partition },
     { title: "Committed offset", look: "number", cell: (row) => <Offset at={row.committed} /> },
     { title: "End offset", look: "number", cell: (row) => <Offset at={row.end} /> },
-    { title: "Lag", look: "number", cell: (row) => <Count of={row.lag} /> },
-    { title: "Member", cell: (row) => (row.member ? <Foreign text={row.member} most={80} /> : <None />) },
+    { title: "Lag", look: "number", cell: (row) => (row.lag === null ? <None>unknown</None> : <Count of={row.lag} />) },
+    { title: "Member", look: "wide", cell: (row) => (row.member ? <Foreign text={row.member} most={80} /> : <None />) },
   ];
   return (
     <Card title="Partitions">

@@ -104,7 +104,7 @@ function QueueBindings({ queue, changed }: { queue: Details; changed: Changed })
 
 const settingColumns: Column<Details["settings"][number]>[] = [
   { title: "Setting", cell: (row) => <Foreign text={row.name} /> },
-  { title: "In effect", cell: (row) => <Optional text={row.value} /> },
+  { title: "Value", cell: (row) => <Optional text={row.value} /> },
   { title: "From", cell: (row) => `the ${row.source}` },
 ];
 
@@ -125,7 +125,7 @@ const Declaration = ({ queue }: { queue: Details }) => (
         Topic: !queue.exclusive && <a href={linkTo("topic", { topic: queue.topic })}>{queue.topic}</a>,
       }}
     />
-    <Table caption="Settings in effect" columns={settingColumns} rows={queue.settings} />
+    <Table caption="Settings from the arguments and the policy" columns={settingColumns} rows={queue.settings} />
   </Card>
 );
 
@@ -149,7 +149,7 @@ function EffectivePolicy({ queue: { policies, vhost } }: { queue: Details }) {
           }}
         />
       ) : (
-        <Empty>No policy matches this queue.</Empty>
+        <Empty>No policy matches this queue’s name and type.</Empty>
       )}
     </Card>
   );
@@ -173,7 +173,7 @@ function Removal({ queue }: { queue: Details }) {
             {purged ? (
               <State tone="good">{counted(purged.purged, "message")} purged.</State>
             ) : (
-              "Delete the ready messages, and keep the queue."
+              "Delete the ready and the delayed messages, and keep the queue."
             )}
           </span>
           <Action
@@ -189,7 +189,7 @@ function Removal({ queue }: { queue: Details }) {
             }
             run={purge}
           >
-            <p>No consumer will get the messages that are ready now. The queue still accepts new ones.</p>
+            <p>No consumer will get the messages that are ready or delayed now. The queue still accepts new ones.</p>
           </Action>
         </li>
         <li>
