@@ -76,7 +76,7 @@ def a_connection_has_its_name_port_and_traffic_and_can_be_closed(s: Served) -> N
     printed, = s.waybill.objects("connection", "list", "--match", "billing <")
     must("the command has the same row", printed | {"traffic": None} == row | {"traffic": None}, printed)
     must("people see the name and the port",
-         all(each in s.waybill.call("connection", "list") for each in ("billing <1>", f"127.0.0.1:{own[1]}")))
+         all(each in s.waybill.call("connection", "list") for each in ("amqp billing", f"127.0.0.1:{own[1]}")))
     link = f"/v1/nodes/{row['node']}/connections/{row['id']}"
     s.api.refused(400, "bad_argument", "DELETE", link, {"reason": "x" * 201})
     s.waybill.call("connection", "close", row["node"], str(row["id"]), "--reason", "it is stuck")

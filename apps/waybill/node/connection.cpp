@@ -86,7 +86,7 @@ void add_connection_commands(command_spec& app, context& c) {
   close->add_option("ID", closing->id, "Its id on that node")
       ->required()
       ->check(whole_number(1, UINT64_MAX));
-  close->add_option("--reason", closing->reason, "What an AMQP client is told; at most 200 bytes")
+  close->add_option("--reason", closing->reason, "Sent to an AMQP client; at most 200 bytes")
       ->type_name("TEXT");
   close->footer("It is as if the client had gone. Its unacknowledged messages are delivered again, "
                 "which for a native consumer counts as an attempt. An AMQP client's exclusive "
