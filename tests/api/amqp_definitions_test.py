@@ -82,7 +82,8 @@ def bindings_route_until_they_are_deleted(s: Served, channel: Any) -> None:
     same("both are listed", [(each["destination"], each["destination_type"], each["arguments"]) for each in amqp(s, "bindings")],
          [(QUEUE, "queue", {"tenant": 7, "x-match": "all"}), ("orders", "topic", {})])
     same("a list can select", len(s.api.items("/v1/amqp/bindings", destination="orders")), 1)
-    for kind, query in ("exchanges", {}), ("queues", {"counts": True}):
+    queries: dict[str, dict[str, Any]] = {"exchanges": {}, "queues": {"counts": True}}
+    for kind, query in queries.items():
         same(f"the host's {kind} are those of the whole list", amqp(s, kind),
              [each for each in s.api.items(f"/v1/amqp/{kind}", **query) if each["vhost"] == "shop"])
     fails(s, 1, "in use", "delete", "exchange", "events", "--if-unused")
