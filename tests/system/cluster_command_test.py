@@ -116,11 +116,11 @@ def what_cannot_be_done(cluster, work):
     other = Cluster(cluster.cli.program.parent.parent, work / "other")
     must("a directory without one is told", "No cluster runs in" in other.refused("list"))
     must("so is a program that is not there", "is not an executable program" in other.refused("up", "--waybilld", work / "none"))
-    ports = set()  # the two below it must be free, and the kernel's own choice has busy neighbours
-    while not {(port := programs.free_port()) - 2, port - 1} <= ports:
+    ports = set()  # only the base is checked before the first node's port; any other may be another test's
+    while (port := programs.free_port()) - 1 not in ports:
         ports.add(port)
     with socket.create_server(("127.0.0.1", port)):
-        said = other.refused("up", "--base-port", str(port - 2))
+        said = other.refused("up", "--base-port", str(port - 1))
         must("and a port that is taken", f"Port {port} is in use" in said, said)
     said = other.refused("up", "--nodes", "1", "--set", "node.log-level=loud")
     must("a node that does not start is quoted", "node 1 keeps exiting (exit status 2" in said
