@@ -9,5 +9,10 @@ file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/clang-overlay.json @ONLY CONTENT [[
 {"version": 0, "use-external-names": false, "roots": [{"type": "file",
  "name": "@WAYBILL_CAPNP_BLOB@", "external-contents": "@PROJECT_BINARY_DIR@/clang-blob.h"}]}
 ]])
-add_compile_options(
-  "$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-ivfsoverlay '${PROJECT_BINARY_DIR}/clang-overlay.json'>")
+# As two words, ccache would take the file for a second source, and cache nothing. Ninja runs every
+# compiler in the top directory, so there the option need not name the checkout.
+set(overlay ${PROJECT_BINARY_DIR}/clang-overlay.json)
+if(CMAKE_GENERATOR MATCHES Ninja)
+  file(RELATIVE_PATH overlay ${CMAKE_BINARY_DIR} ${overlay})
+endif()
+add_compile_options("$<$<COMPILE_LANG_AND_ID:CXX,Clang>:-ivfsoverlay${overlay}>")
