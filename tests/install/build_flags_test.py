@@ -19,7 +19,7 @@ include(own_build)
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_library(program OBJECT ${sources})
 target_link_libraries(program PRIVATE waybill_options)
-foreach(name waybilld waybill quick_tests)
+foreach(name waybilld waybill quick_tests sanitized_tests)
   add_custom_target(${name})
   add_dependencies(${name} program)
 endforeach()
@@ -51,22 +51,36 @@ class BuildFlags(unittest.TestCase):
         """It gets as far as the cluster, for which this project has no programs."""
         self.assertIn("== Start a cluster", self.call(root / "quickstart", "--once", language="C.UTF-8").stdout)
 
-    def check(self, root: Path) -> subprocess.CompletedProcess[str]:
-        return self.call(root / "check", "--build", language="POSIX")
+    def check(self, root: Path, *options: str) -> subprocess.CompletedProcess[str]:
+        return self.call(root / "check", "--build", *options, language="POSIX")
+
+    def checkout_with_precompiled_header(self, name: str, source: str) -> Path:
+        root = self.checkout(name, source)
+        with open(root / "CMakeLists.txt", "a", encoding="utf-8") as project:
+            project.write("target_precompile_headers(program PRIVATE value.hpp)\n")
+        return root
 
     def cache_results(self) -> list[str]:
         results = {"cache_miss": "miss", "direct_cache_hit": "hit", "preprocessed_cache_hit": "hit"}
         return [results[line] for line in self.statistics.read_text().splitlines() if line in results]
 
     def test_a_precompiled_header_follows_each_change_of_its_headers(self) -> None:
-        root = self.checkout("precompiled", CLEAN)
-        with open(root / "CMakeLists.txt", "a", encoding="utf-8") as project:
-            project.write("target_precompile_headers(program PRIVATE value.hpp)\n")
+        root = self.checkout_with_precompiled_header("precompiled", CLEAN)
         for value in (1, 2, 1, 3, 1, 4):
             (root / "value.hpp").write_text(f"#pragma once\nconstexpr int value = {value};\n")
             (root / "program.cpp").write_text(f"static_assert(value == {value});\n{CLEAN}")
             built = self.check(root)
             self.assertEqual(built.returncode, 0, built.stdout)
+
+    def test_the_sanitizers_build_is_cached_across_checkouts_until_its_precompiled_header_changes(self) -> None:
+        for name in ("first", "second"):
+            root = self.checkout_with_precompiled_header(name, f"static_assert(value == 1);\n{CLEAN}")
+            (root / "value.hpp").write_text("#pragma once\nconstexpr int value = 1;\n")
+            built = self.check(root, "--sanitize", "--libraries")
+            self.assertEqual(built.returncode, 0, built.stdout)
+        self.assertEqual(self.cache_results(), ["miss", "hit"])
+        (root / "value.hpp").write_text("#pragma once\nconstexpr int value = 2;\n")
+        self.assertIn("static assertion failed", self.check(root, "--sanitize", "--libraries").stdout)
 
     def test_check_in_another_checkout_compiles_nothing_that_quickstart_has(self) -> None:
         self.quickstart_builds(self.checkout("first", CLEAN))
