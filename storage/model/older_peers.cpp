@@ -38,4 +38,16 @@ bool is_refused_dry_run(std::string_view detail) {
   return detail.find("18446744073709551615") != std::string_view::npos;
 }
 
+bool says_older_than_record(std::string_view reason) {
+  return reason.find(older_than_record_words) != reason.npos;
+}
+
+std::string advised_leader(std::string_view reason) {
+  const auto at = reason.find(advised_leader_words);
+  if (at == reason.npos || !says_older_than_record(reason))
+    return {};
+  reason.remove_prefix(at + advised_leader_words.size());
+  return std::string{reason.substr(0, reason.find(": "))};
+}
+
 } // namespace waybill

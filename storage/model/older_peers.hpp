@@ -21,4 +21,11 @@ struct failure_numbers {
 /// Release 0.1.0 takes the dry run of a seek for an offset that no log has, and refuses that.
 [[nodiscard]] bool is_refused_dry_run(std::string_view detail);
 
+/// Release 0.2.0 writes and reads these in the description of a partition without a leader.
+inline constexpr std::string_view older_than_record_words = " is older than ZooKeeper's record";
+inline constexpr std::string_view advised_leader_words = "The longest log is on node ";
+[[nodiscard]] bool says_older_than_record(std::string_view reason);
+/// The node that a reason of `older_than_record` advises to force; empty: it advises none.
+[[nodiscard]] std::string advised_leader(std::string_view reason);
+
 } // namespace waybill

@@ -2,6 +2,7 @@
 #include "actors/rules/replication/offline_reason.hpp"
 
 #include "actors/rules/replication/election.hpp"
+#include "storage/model/older_peers.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -9,9 +10,6 @@
 namespace waybill {
 
 namespace {
-
-constexpr std::string_view older_words = " is older than ZooKeeper's record";
-constexpr std::string_view advice_words = "The longest log is on node ";
 
 std::string listed_nodes(const std::set<std::string>& nodes, const std::string& between) {
   std::string text;
@@ -56,7 +54,8 @@ std::optional<std::string> older_than_record(const std::string& topic, std::uint
   std::erase_if(silent, [&ends](const std::string& each) { return ends.contains(each); });
   const bool is_every = silent.empty() && std::ranges::all_of(ends, is_short);
   const auto finding = partition_text(topic, partition) + " has no leader: every replica" +
-                       (is_every ? "" : " that was in sync") + std::string{older_words} +
+                       (is_every ? "" : " that was in sync") +
+                       std::string{older_than_record_words} +
                        " or damaged, as after a restore of the nodes alone. ";
   const auto command = "`waybill partition force-leader " + topic + " " + std::to_string(partition);
   if (!silent.empty())
@@ -69,22 +68,10 @@ std::optional<std::string> older_than_record(const std::string& topic, std::uint
   if (best->second.last == log_position{} && best->second.who.copy == copy_id{})
     return finding + "Waiting does not help: restore a node, or " + command +
            " NODE` continues with what that node has";
-  return finding + "Waiting does not help. " + std::string{advice_words} + best->first + ": " +
-         command + " " + best->first +
+  return finding + "Waiting does not help. " + std::string{advised_leader_words} + best->first +
+         ": " + command + " " + best->first +
          "` continues with it, and `waybill partition force-leader --all` does so for all such "
          "partitions";
-}
-
-bool says_older_than_record(std::string_view reason) {
-  return reason.find(older_words) != reason.npos;
-}
-
-std::string advised_leader(std::string_view reason) {
-  const auto at = reason.find(advice_words);
-  if (at == reason.npos || !says_older_than_record(reason))
-    return {};
-  reason.remove_prefix(at + advice_words.size());
-  return std::string{reason.substr(0, reason.find(": "))};
 }
 
 } // namespace waybill

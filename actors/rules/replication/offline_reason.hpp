@@ -7,7 +7,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace waybill {
@@ -30,9 +29,5 @@ struct offline_replicas {
 [[nodiscard]] std::optional<std::string>
 older_than_record(const std::string& topic, std::uint32_t partition, const partition_record& record,
                   const std::map<std::string, replica_end>& ends);
-
-[[nodiscard]] bool says_older_than_record(std::string_view reason);
-/// The node that a reason of `older_than_record` advises to force; empty: it advises none.
-[[nodiscard]] std::string advised_leader(std::string_view reason);
 
 } // namespace waybill

@@ -1,5 +1,4 @@
 // `waybill partition`: list, describe, move, force-leader.
-#include "actors/rules/replication/offline_reason.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
@@ -8,6 +7,7 @@
 #include "net/admin/cluster.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/topics.hpp"
+#include "storage/model/older_peers.hpp"
 
 #include <iostream>
 #include <unistd.h>
