@@ -401,7 +401,11 @@ received_answer read_answer(const model::call_info& call, AnyStruct::Reader resu
   const auto& how = layout_of_call(call);
   if (auto from = results; follow(from, how.error.paths.front())) {
     const auto error = pointer_at(from, how.error.paths.front().back()).getAs<Error>();
-    return {read_error(error), error.getRetry()};
+    auto why = read_error(error);
+    // An older node does not say whether other partitions have applied the request.
+    if (error.getEffect() == Effect::UNSTATED)
+      why.effect = request_effect::unknown;
+    return {std::move(why), error.getRetry()};
   }
   auto value = call.new_answer();
   const auto& path = how.answer.paths.front();

@@ -53,7 +53,8 @@ struct consumer_session_state : consumer_partitions {
     if (!opening)
       return;
     opening = false;
-    args.port->respond(args.opening, why);
+    // Once leaders have been asked, one of them may have created the group.
+    args.port->respond(args.opening, awaited_count == 0 ? why : perhaps_applied(why));
     self->quit(); // the joined leaders see the session end
   }
 

@@ -254,8 +254,8 @@ void consumer::impl::settle_acks(ack_bundle& bundle, const std::vector<offset_ra
     core_->log("at least " + std::to_string(missing) + " ack(s) of group '" + group_ + "' in '" +
                topic_ + "' did not take effect (" + why.detail +
                "): those messages may be delivered again");
-  for (auto& each : bundle.waiters)
-    each.answer->set_value(contains(all_lost, each.offset) ? result<void>{why} : result<void>{});
+  for (auto& each : bundle.waiters) // an earlier attempt may have been committed
+    each.answer->set_value(contains(all_lost, each.offset) ? perhaps_applied(why) : result<void>{});
   bundle.waiters.clear();
 }
 

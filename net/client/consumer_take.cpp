@@ -50,10 +50,12 @@ std::optional<message> consumer::impl::await_taken(std::unique_lock<std::mutex>&
   auto why = subscribed_at_ ? takes_.refusal.value_or(failure{ec::none, {}}) : gone_why_;
   if (why.code == ec::none || why.code == ec::bad_argument)
     why = {ec::timed_out, {}};
-  throw client_error{{why.code, "no answer for topic '" + topic_ + "' within " +
-                                    client_parts::span_text(core_->options.call_timeout) +
-                                    ", so it is unknown whether a message is ready" +
-                                    (why.detail.empty() ? "" : ": " + why.detail)}};
+  throw client_error{{why.code,
+                      "no answer for topic '" + topic_ + "' within " +
+                          client_parts::span_text(core_->options.call_timeout) +
+                          ", so it is unknown whether a message is ready" +
+                          (why.detail.empty() ? "" : ": " + why.detail),
+                      request_effect::unknown}};
 }
 
 /// A delivery has come, or leases have ended: a message that was named has come, or never will.

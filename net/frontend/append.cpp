@@ -38,7 +38,7 @@ public:
     auto made =
         std::make_shared<message>(*this, std::move(topic), std::move(content), std::move(then));
     if (const auto why = check_name_lengths({made->topic.size()}))
-      return made->failed(*why);
+      return made->failed(not_applied(*why));
     if (bytes > most)
       return made->failed({ec::message_too_large, "the message has " + std::to_string(bytes) +
                                                       " bytes, more than net.message-bytes-max (" +
@@ -48,7 +48,7 @@ public:
     if (const auto why =
             check_user_id({{}, {headers.begin(), headers.end()}, {}}, client_.who().user);
         why && !client_.administers())
-      return made->failed(*why);
+      return made->failed(not_applied(*why));
     if (!made->memory.try_resize(bytes + appended_message_overhead))
       return made->failed({ec::overloaded,
                            "the messages waiting in this node's memory have reached what "
@@ -81,7 +81,7 @@ private:
       finish({});
     }
     void queue_gone() override {
-      failed({ec::unknown_topic, "the topic " + topic + " was deleted"});
+      failed(perhaps_applied({ec::unknown_topic, "the topic " + topic + " was deleted"}));
     }
     void failed(const failure& why) override {
       if (const auto queue = queue_.lock(); queue && why.code == ec::unknown_topic)
@@ -146,7 +146,7 @@ private:
       if (found)
         send(next, *found);
       else
-        next->failed(found.error());
+        next->failed(not_applied(found.error()));
     }
   }
 

@@ -196,7 +196,9 @@ private:
     on().later(std::bind_front(pending_call(std::move(then)), std::move(why)));
   }
 
-  [[nodiscard]] static failure not_logged_in() { return {ec::not_allowed, "log in first"}; }
+  [[nodiscard]] static failure not_logged_in() {
+    return not_applied({ec::not_allowed, "log in first"});
+  }
 
   void log_in(std::string user, std::string_view password, callback then) override {
     if (client() || is_logging_in_)

@@ -255,7 +255,7 @@ void publish_lane::answered(batch_number number, const failure& why,
 void publish_lane::expire(milliseconds now, const failure& why) {
   while (!batches_.empty() && batches_.front().messages.front().deadline <= now) {
     for (const auto& each : batches_.front().messages)
-      each.waiter->failed(why);
+      each.waiter->failed(perhaps_applied(why));
     batches_.pop_front();
     close();
   }

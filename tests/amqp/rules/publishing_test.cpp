@@ -16,8 +16,12 @@ struct noted_message final : publish_waiter {
   explicit noted_message(std::string text) : body{std::move(text)} {}
   void stored() override { heard += "stored"; }
   void queue_gone() override { heard += "gone"; }
-  void failed(const failure&) override { heard += "failed"; }
+  void failed(const failure& why) override {
+    heard += "failed";
+    effect = why.effect;
+  }
   std::string body, heard;
+  std::optional<request_effect> effect;
 };
 
 /// A lane, and a partition whose interceptor rejects the body `bad`.
@@ -107,6 +111,17 @@ void trouble(lane_scene& s, std::mt19937& random) {
 }
 
 } // namespace
+
+TEST_CASE("a message that was sent before its topic was deleted may have been stored") {
+  lane_scene s;
+  s.add("sent");
+  s.open();
+  REQUIRE(s.lane.next());
+  s.add("waiting");
+  s.lane.expire(milliseconds::max(), {ec::unknown_topic, {}});
+  CHECK(s.sent[0]->effect == request_effect::unknown);
+  CHECK(s.sent[1]->effect == request_effect::not_applied);
+}
 
 TEST_CASE("a confirm with multiple never covers an open or a failed publish") {
   using enum confirm_window::fate;

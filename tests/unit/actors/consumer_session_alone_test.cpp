@@ -99,6 +99,15 @@ TEST_CASE("an ack that is open when its topic is deleted may have been applied")
   CHECK(why->effect == (s.first.holds ? request_effect::unknown : request_effect::not_applied));
 }
 
+TEST_CASE("a subscription that one leader refuses may have created its group at another") {
+  consumer_stage s;
+  s.directory.leaders = {&s.first, &s.second};
+  s.second.holds = true;
+  s.subscribe();
+  s.send(s.session, atom::ended_v, std::uint32_t{1}, to_error({ec::unknown_topic, "deleted"}));
+  CHECK(s.port->answer_of<failure>(0).effect == request_effect::unknown);
+}
+
 TEST_CASE("a consumer session joins the next leader with all of its credit, after a pause") {
   consumer_stage s;
   s.subscribe();

@@ -205,6 +205,25 @@ TEST_CASE("messages whose leases ended with their leader are not handed out, the
   consumer.ack_and_wait(*other);
 }
 
+TEST_CASE("an ack that is refused after an attempt with an unknown outcome may have been applied",
+          "[consumer]") {
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  depot.put("orders", 0, {"x"});
+  client c{depot.address(), quick()};
+  auto consumer = c.subscribe("orders", "g");
+  const auto m = consumer.next(10s);
+  REQUIRE(m);
+  depot.at_ack({{.what = kind::refuse, .code = ec::timed_out},
+                {.what = kind::refuse, .code = ec::unknown_topic, .retry = false}});
+  try {
+    consumer.ack_and_wait(*m);
+    FAIL("the ack has succeeded");
+  } catch (const client_error& e) {
+    CHECK(e.code() == ec::unknown_topic);
+    CHECK(e.effect() == request_effect::unknown);
+  }
+}
+
 TEST_CASE("an ack that the node refuses for now is sent again", "[consumer]") {
   fake_depot depot{{.topics = {{"orders", 1}}}};
   depot.put("orders", 0, {"x"});

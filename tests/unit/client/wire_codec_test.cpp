@@ -253,6 +253,20 @@ TEST_CASE("a refusal, or an outcome of a newer node, is never taken for success"
   CHECK(read.value.error().code == ec::internal);
 }
 
+TEST_CASE("an administrative call that an older node fails may have been applied in part") {
+  generated<session::DeleteTopicResults> results;
+  wire::write_answer(results.message.getRoot<capnp::AnyPointer>(), delete_topic_request::call,
+                     failure{ec::disk_full, "no room"});
+  const auto effect = [&results] {
+    return wire::read_answer(delete_topic_request::call, results.root().asReader())
+        .value.error()
+        .effect;
+  };
+  CHECK(effect() == request_effect::not_applied);
+  results.root().getOutcome().getError().setEffect(wire::Effect::UNSTATED);
+  CHECK(effect() == request_effect::unknown);
+}
+
 TEST_CASE("an error has its effect and remedy on the wire, unless an older node sends it") {
   generated<wire::Error> error;
   wire::write_error(error.root(),
