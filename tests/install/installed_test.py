@@ -37,7 +37,7 @@ class Project:
         self.directory = work / f"user-{part}"
 
     def configure(self, *flags, directory=None):
-        words = ["cmake", "-G", "Ninja", "-S", HERE / "project", "-B", directory or self.directory,
+        words = ["cmake", "-G", "Ninja", "-S", self.work / "project", "-B", directory or self.directory,
                  f"-DCMAKE_PREFIX_PATH={self.prefix}", f"-DPART={self.part}", "-DWANTED_VERSION=0.1"]
         if shutil.which("ccache"):
             words.append("-DCMAKE_CXX_COMPILER_LAUNCHER=ccache")
@@ -178,6 +178,7 @@ def main():
     build = options.build.resolve()
     with tempfile.TemporaryDirectory(prefix="waybill-install-") as directory:
         work = pathlib.Path(directory)
+        shutil.copytree(HERE / "project", work / "project")  # so that ccache serves every checkout
         what_is_not_built_is_said_once(build, work / "nowhere", work)
         install(build, work / "made")
         prefix = work / "moved"

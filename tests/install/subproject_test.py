@@ -46,11 +46,15 @@ class Project:
         self.directory, self.build = directory, directory / "build"
         directory.mkdir(exist_ok=True)
         (directory / "careless.cpp").write_text(CARELESS)
+        shutil.copytree(HERE / "project", directory / "project")
         (directory / "CMakeLists.txt").write_text(
             "cmake_minimum_required(VERSION 3.25)\nproject(my_program LANGUAGES CXX)\n"
-            f"add_executable(my_program careless.cpp {HERE}/project/client.cpp)\n"
-            f"target_include_directories(my_program PRIVATE {HERE}/project)\n{lines}")
+            "add_executable(my_program careless.cpp project/client.cpp)\n"
+            f"target_include_directories(my_program PRIVATE project)\n{lines}")
         flags = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{each}=ON" for each in NOT_NEEDED]
+        # Without these, the temporary folder's name would keep ccache from ever finding a result.
+        self.options = ["-fpch-preprocess", f"-ffile-prefix-map={directory}=."]
+        flags.append(f"-DCMAKE_CXX_FLAGS={' '.join(self.options)}")
         if shutil.which("ccache"):
             flags.append("-DCMAKE_CXX_COMPILER_LAUNCHER=ccache")
         run("cmake", "-G", "Ninja", "-S", directory, "-B", self.build, *flags)
@@ -67,7 +71,7 @@ def nothing_else_comes_along(project: Project) -> None:
     own = [line for line in commands if "careless.cpp.o" in line]
     must("the program is compiled and linked", len(own) == 2, commands)
     options = re.findall(r"(?<= )-[WfgO]\S*", " ".join(own))
-    must("no options of ours reach the user's own sources", options == [], options)
+    must("no options of ours reach the user's own sources", set(options) == set(project.options), options)
     targets = run("ninja", "-C", project.build, "-t", "targets", "all")
     linked = re.findall(r"^(\S+): CXX_EXECUTABLE_LINKER", targets, re.MULTILINE)
     must("there is no program but the user's", linked == ["my_program"], linked)
