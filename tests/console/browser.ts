@@ -9,6 +9,7 @@ export async function launch(): Promise<Browser> {
     args: [
       "--disable-background-networking",
       "--disable-component-update",
+      "--disable-gpu", // emulating one takes more CPU than drawing without it
       "--disable-lcd-text",
       "--disable-sync",
       "--disable-quic",
