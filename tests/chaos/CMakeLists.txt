@@ -42,5 +42,6 @@ set(programs waybilld waybill waybill-chaos-load waybill-check-history waybill-c
 set(WAYBILL_CHAOS_PROGRAMS ${programs} PARENT_SCOPE)
 waybill_program_test(chaos_test SERIAL
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/run --bin ${PROJECT_BINARY_DIR} --seconds 30 --seed ${WAYBILL_TEST_SEED}
+          --rate 500 --lines 200000
   PROGRAMS ${programs}
   LABELS system TIMEOUT 900) # one that finds something must live to say what

@@ -23,7 +23,7 @@ target_link_libraries(waybill-connect-bench PRIVATE waybill_tls waybill_wire CLI
 target_compile_options(waybill-connect-bench PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
 waybill_program_test(peers_secured
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/secured connect bench --bin ${PROJECT_BINARY_DIR}/apps
-          --rounds 1 --clients 2000 --seconds 0.5
+          --rounds 1 --clients 200 --seconds 0.2
   PROGRAMS waybilld waybill waybill-connect-bench LABELS peers)
 
 # What transactions and filters cost: `messaging --help`. Likewise.

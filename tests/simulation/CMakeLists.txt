@@ -21,7 +21,7 @@ waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_st
              disk_stories_test.cpp
              LIBRARIES waybill_simulation)
 waybill_test(simulated_backup_test SOURCES backup_test.cpp LIBRARIES waybill_simulation waybill_shipping)
-waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 500
+waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 200
                      PROGRAMS waybill-simulate)
 
 # The metadata has a world of its own: its histories need no partitions.

@@ -7,7 +7,9 @@
 #include <catch2/catch.hpp>
 
 #include <algorithm>
+#include <array>
 #include <iostream>
+#include <set>
 #include <string_view>
 #include <thread>
 #include <vector>
@@ -41,151 +43,171 @@ TEST_CASE("whatever goes wrong, every promise is kept, and when it ends all goes
   CHECK(result.histories >= how.histories);
 }
 
-/// A search that never gets there proves nothing.
-void require_seen(const search_result& result, std::initializer_list<const char*> what) {
-  for (const auto* each : what) {
-    const auto found = result.sightings.find(each);
-    INFO(each);
-    CHECK((found != result.sightings.end() && found->second > 0));
+/// A search that never reaches a rare case proves nothing. After its share of `how.histories`, this
+/// one continues only while one of `cases` has not occurred.
+void search_until_seen(const search_options& how, std::set<std::string> cases) {
+  auto round = how;
+  round.histories = 100;
+  std::uint64_t searched = 0;
+  for (; searched < (cases.empty() ? histories(how.histories) : how.histories);
+       searched += round.histories) {
+    round.seed = how.seed + searched;
+    const auto result = search(round);
+    require_well(result, round);
+    for (const auto& [name, times] : result.sightings)
+      if (times > 0)
+        cases.erase(name);
   }
+  CAPTURE(cases);
+  CHECK(cases.empty());
+  std::cout << searched << " histories on the "
+            << (how.on == disks::journal ? "real journal\n" : "store's model\n");
 }
 
-void require_seen_in_trash(const search_result& result) {
-  require_seen(result,
-               {"discard by dead-letter-purge", "discard by delete-records", "discard by filter",
-                "discard by group-deleted", "discard by group-expired", "discard by purge",
-                "discard by retention", "discard by seek", "discard by unfetched-commit",
-                "item restored in place", "permanent discard", "restore refused by a limit",
-                "trash item emptied", "trash item evicted", "trash item expired",
-                "trash item restored", "trash reached without a restore"});
-}
+constexpr std::array rare_cases{
+    "discard by dead-letter-purge",
+    "discard by delete-records",
+    "discard by filter",
+    "discard by group-deleted",
+    "discard by group-expired",
+    "discard by purge",
+    "discard by retention",
+    "discard by seek",
+    "discard by unfetched-commit",
+    "item restored in place",
+    "permanent discard",
+    "restore refused by a limit",
+    "trash item emptied",
+    "trash item evicted",
+    "trash item expired",
+    "trash item restored",
+    "trash reached without a restore",
+    "acks or attempts damaged",
+    "answer of the coordinator lost",
+    "batch refused by a closed partition",
+    "burial postponed",
+    "checkpoint damaged",
+    "clock jump",
+    "closing committed",
+    "closing refused",
+    "consumer that vanished",
+    "coordinator away",
+    "coordinator out of one node's reach",
+    "copy ended by a move",
+    "copy filled from a checkpoint",
+    "copy filled from a checkpoint amid troubles",
+    "copy given up",
+    "damaged replica with nothing to list",
+    "dead letter",
+    "dead letter damaged",
+    "dead letter sent back",
+    "delivery flagged as first",
+    "disk full",
+    "disk wiped",
+    "entry of a follower without room",
+    "entry of a leader without room",
+    "epoch start damaged",
+    "first attempt without the flag",
+    "group damaged",
+    "group deleted",
+    "hand-over",
+    "hand-over to a better leader",
+    "history damaged",
+    "leader after a closing",
+    "leader by force that lacks what was committed",
+    "leader that stopped cleanly",
+    "leader that woke up deposed",
+    "leader wrongly taken for gone",
+    "link cut",
+    "link cut one way",
+    "log cut short",
+    "log that did not match",
+    "member with a longer log asked to claim",
+    "message late",
+    "message lost",
+    "message taken",
+    "message twice",
+    "messages damaged",
+    "power cut everywhere",
+    "process that stood still",
+    "producer damaged",
+    "producer that was started again",
+    "proposal without an answer",
+    "purge",
+    "redelivery",
+    "redelivery taken",
+    "redrive damaged",
+    "repeat of what is under way",
+    "repeat recognised",
+    "replica joins the set",
+    "replica leaves the set",
+    "replica on a small disk filled from a checkpoint",
+    "replicas moved",
+    "request that was overtaken",
+    "retention damaged",
+    "seek",
+    "skipped messages come back",
+    "skipped messages let go",
+    "small disk full",
+    "small disk with room again",
+    "sync that failed",
+    "take that found nothing",
+    "transfer abandoned",
+    "transfer done",
+    "transfer given up by hand",
+    "transfer in doubt",
+    "transfer taken over by another leader",
+    "uncommitted tail dropped",
+    "write that arrived late",
+    "batch refused by a full group",
+    "newest message buried",
+    "oldest message dropped",
+    "older message of a lower priority passed",
+    "single active consumer served while another waits",
+    "commit backwards",
+    "fetch out of range",
+    "gap in a fetch",
+    "position read back",
+    "record fetched",
+    "sequence out of order",
+    "sequence repeated",
+    "checker that does not know",
+    "committed message delivered or buried",
+    "consumer with another filter refused",
+    "dead letter by a filter",
+    "decision by the checker",
+    "decision damaged",
+    "decision never sent",
+    "decision sent twice",
+    "decision with a receipt of another log",
+    "filter changed",
+    "group expired",
+    "message filtered",
+    "message that matches a filter",
+    "opposed decision refused",
+    "prepare refused at a limit",
+    "prepared messages damaged",
+    "redriven message that passes a filter",
+    "transaction committed",
+    "transaction decided under a later leader",
+    "transaction rolled back",
+    "undecided message dropped by retention",
+    "appended batch without a receipt",
+    "batch not applied",
+};
 
 TEST_CASE("the rare ways are gone in every two thousand histories", "[simulation]") {
-  const search_options how{
-      .seed = first_seed(), .histories = rare_way_histories, .jobs = processors()};
-  const auto result = search(how);
-  require_well(result, how);
-  require_seen(result, {"acks or attempts damaged",
-                        "answer of the coordinator lost",
-                        "batch refused by a closed partition",
-                        "burial postponed",
-                        "checkpoint damaged",
-                        "clock jump",
-                        "closing committed",
-                        "closing refused",
-                        "consumer that vanished",
-                        "coordinator away",
-                        "coordinator out of one node's reach",
-                        "copy ended by a move",
-                        "copy filled from a checkpoint",
-                        "copy filled from a checkpoint amid troubles",
-                        "copy given up",
-                        "damaged replica with nothing to list",
-                        "dead letter",
-                        "dead letter damaged",
-                        "dead letter sent back",
-                        "delivery flagged as first",
-                        "disk full",
-                        "disk wiped",
-                        "entry of a follower without room",
-                        "entry of a leader without room",
-                        "epoch start damaged",
-                        "first attempt without the flag",
-                        "group damaged",
-                        "group deleted",
-                        "hand-over",
-                        "hand-over to a better leader",
-                        "history damaged",
-                        "leader after a closing",
-                        "leader by force that lacks what was committed",
-                        "leader that stopped cleanly",
-                        "leader that woke up deposed",
-                        "leader wrongly taken for gone",
-                        "link cut",
-                        "link cut one way",
-                        "log cut short",
-                        "log that did not match",
-                        "member with a longer log asked to claim",
-                        "message late",
-                        "message lost",
-                        "message taken",
-                        "message twice",
-                        "messages damaged",
-                        "power cut everywhere",
-                        "process that stood still",
-                        "producer damaged",
-                        "producer that was started again",
-                        "proposal without an answer",
-                        "purge",
-                        "redelivery",
-                        "redelivery taken",
-                        "redrive damaged",
-                        "repeat of what is under way",
-                        "repeat recognised",
-                        "replica joins the set",
-                        "replica leaves the set",
-                        "replica on a small disk filled from a checkpoint",
-                        "replicas moved",
-                        "request that was overtaken",
-                        "retention damaged",
-                        "seek",
-                        "skipped messages come back",
-                        "skipped messages let go",
-                        "small disk full",
-                        "small disk with room again",
-                        "sync that failed",
-                        "take that found nothing",
-                        "transfer abandoned",
-                        "transfer done",
-                        "transfer given up by hand",
-                        "transfer in doubt",
-                        "transfer taken over by another leader",
-                        "uncommitted tail dropped",
-                        "write that arrived late"});
-  require_seen(
-      result, {"batch refused by a full group", "newest message buried", "oldest message dropped"});
-  require_seen(result, {"older message of a lower priority passed",
-                        "single active consumer served while another waits"});
-  require_seen(result,
-               {"commit backwards", "fetch out of range", "gap in a fetch", "position read back",
-                "record fetched", "sequence out of order", "sequence repeated"});
-  require_seen(result, {"checker that does not know",
-                        "committed message delivered or buried",
-                        "consumer with another filter refused",
-                        "dead letter by a filter",
-                        "decision by the checker",
-                        "decision damaged",
-                        "decision never sent",
-                        "decision sent twice",
-                        "decision with a receipt of another log",
-                        "filter changed",
-                        "group expired",
-                        "message filtered",
-                        "message that matches a filter",
-                        "opposed decision refused",
-                        "prepare refused at a limit",
-                        "prepared messages damaged",
-                        "redriven message that passes a filter",
-                        "transaction committed",
-                        "transaction decided under a later leader",
-                        "transaction rolled back",
-                        "undecided message dropped by retention"});
-  require_seen(result, {"appended batch without a receipt", "batch not applied"});
-  require_seen_in_trash(result);
+  search_until_seen({.seed = first_seed(), .histories = rare_way_histories, .jobs = processors()},
+                    {rare_cases.begin(), rare_cases.end()});
 }
 
 TEST_CASE("the journal keeps what its model keeps, however the power fails",
           "[simulation][journal]") {
-  const search_options how{.seed = first_seed(),
-                           .histories = std::max<std::uint64_t>(histories(1'500), 300),
-                           .jobs = processors(),
-                           .on = disks::journal};
-  const auto result = search(how);
-  require_well(result, how);
-  require_seen(result, {"copy filled from a checkpoint", "copy given up", "dead letter sent back",
-                        "disk wiped", "journal damaged", "journal harmed in vain",
-                        "journal refused", "power cut everywhere", "uncommitted tail dropped"});
-  std::cout << result.histories << " histories on the real journal\n";
+  const search_options how{
+      .seed = first_seed(), .histories = 1'500, .jobs = processors(), .on = disks::journal};
+  search_until_seen(how, {"copy filled from a checkpoint", "copy given up", "dead letter sent back",
+                          "disk wiped", "journal damaged", "journal harmed in vain",
+                          "journal refused", "power cut everywhere", "uncommitted tail dropped"});
 }
 
 TEST_CASE("a restore or a commit behind a pending entry keeps the promises", "[simulation]") {

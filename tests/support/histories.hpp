@@ -1,4 +1,4 @@
-// How many of its repetitions a random test runs. `./check --long histories` runs all of them.
+// How many of its repetitions a random test runs. `./check --long` runs all of them.
 #pragma once
 
 #include <algorithm>

@@ -2,6 +2,7 @@
 #include "net/kafka/rules/apis.hpp"
 #include "net/kafka/rules/log_messages.hpp"
 #include "tests/kafka/fuzz/request_trial.hpp"
+#include "tests/support/histories.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -103,7 +104,7 @@ TEST_CASE("mutated requests break no promise of the codec") {
   std::mt19937 random{Catch::rngSeed()};
   const auto seeds = fuzz::request_seeds();
   std::size_t accepted = 0;
-  for (int round = 0; round < 100'000; ++round) {
+  for (std::uint64_t round = 0; round < test::histories(100'000); ++round) {
     auto frame = seeds[random() % seeds.size()];
     for (auto changes = 1 + random() % 3; changes > 0; --changes)
       frame[random() % frame.size()] = static_cast<char>(random() % (round % 2 == 0 ? 14 : 256));
@@ -112,7 +113,7 @@ TEST_CASE("mutated requests break no promise of the codec") {
       FAIL("seed " << Catch::rngSeed() << ", round " << round << ": " << told.broken);
     accepted += told.is_refused ? 0 : 1;
   }
-  CHECK(accepted > 10'000);
+  CHECK(accepted > test::histories(10'000));
 }
 
 } // namespace waybill::kafka::codec_tests

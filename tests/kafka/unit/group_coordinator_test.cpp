@@ -1,5 +1,6 @@
 // The state machine of a Kafka group, in chosen histories and in random ones.
 #include "net/kafka/rules/group_coordinator.hpp"
+#include "tests/support/histories.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -210,7 +211,7 @@ void behave(test_group& group, test_member& member) {
 TEST_CASE("After any history a group answers every request once, and becomes stable") {
   CAPTURE(Catch::rngSeed());
   std::mt19937 random{Catch::rngSeed()};
-  for (int history = 0; history < 200; ++history) {
+  for (std::uint64_t history = 0; history < test::histories(200); ++history) {
     CAPTURE(history);
     test_group group;
     std::vector<test_member> members{{},

@@ -1,6 +1,7 @@
 // LevelDB 1.23 over the fault Env: what it keeps, what it cuts in silence, what it refuses. The
 // store builds on these answers; if a newer LevelDB gives others, this is where it shows.
 #include "tests/support/fault_env.hpp"
+#include "tests/support/histories.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -87,9 +88,9 @@ std::string newest(const fault_env& env, file_kind kind) { return env.files({kin
 
 } // namespace
 
-TEST_CASE("synced writes survive 1,000 power cuts; others are whole or absent", "[fault_env]") {
+TEST_CASE("synced writes survive power cuts; others are whole or absent", "[fault_env]") {
   std::map<tail, std::uint64_t> refused;
-  for (std::uint64_t seed = 0; seed < 1'000; ++seed) {
+  for (std::uint64_t seed = 0; seed < histories(1'000); ++seed) {
     CAPTURE(seed);
     std::mt19937_64 random{seed};
     const auto mode = static_cast<tail>(seed % static_cast<std::uint64_t>(tail::drawn));
