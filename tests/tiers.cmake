@@ -34,7 +34,7 @@ set(WAYBILL_QUICK_TESTS
   examples amqp_queues api_publishing api_leases amqp_cluster api_messages_cluster
   api_all_protocols kafka_basics kafka_crossing kafka_protocol)
 
-# Most tests wait more than they compute, so ./check runs more of them than there are processors. The
+# Tests spend part of their time waiting, so ./check runs more of them than there are processors. The
 # lists below keep that from starving a test that has deadlines.
 
 # These use more than one processor, and count as two tests.

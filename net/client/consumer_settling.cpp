@@ -252,7 +252,7 @@ void consumer::impl::settle_acks(ack_bundle& bundle, const std::vector<offset_ra
   if (missing > 0 &&
       !std::exchange(told_lost_, true)) // a line for each subscription; `flush` counts
     core_->log("at least " + std::to_string(missing) + " ack(s) of group '" + group_ + "' in '" +
-               topic_ + "' did not take effect (" + why.detail +
+               topic_ + "' may not have taken effect (" + why.detail +
                "): those messages may be delivered again");
   for (auto& each : bundle.waiters) // an earlier attempt may have been committed
     each.answer->set_value(contains(all_lost, each.offset) ? perhaps_applied(why) : result<void>{});

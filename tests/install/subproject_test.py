@@ -71,7 +71,7 @@ def nothing_else_comes_along(project: Project) -> None:
     own = [line for line in commands if "careless.cpp.o" in line]
     must("the program is compiled and linked", len(own) == 2, commands)
     options = re.findall(r"(?<= )-[WfgO]\S*", " ".join(own))
-    must("no options of ours reach the user's own sources", set(options) == set(project.options), options)
+    must("no options of ours reach the user's own sources", options == project.options * 2, options)
     targets = run("ninja", "-C", project.build, "-t", "targets", "all")
     linked = re.findall(r"^(\S+): CXX_EXECUTABLE_LINKER", targets, re.MULTILINE)
     must("there is no program but the user's", linked == ["my_program"], linked)

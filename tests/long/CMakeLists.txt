@@ -61,6 +61,8 @@ waybill_long_run(orders_mariadb HOURS 1 PROGRAMS waybilld waybill
           --kills 50 --database mariadb --seed ${seed})
 waybill_long_run(move HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/amqp/gateway/move_test.py --bin ${apps} --messages 100000)
+waybill_long_run(logins HOURS 1 PROGRAMS waybilld waybill waybill-connect-bench
+  COMMAND ${tests}/peers/secured connect bench --bin ${apps} --rounds 1 --clients 2000 --seconds 0.5)
 waybill_long_run(python_client HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/long/python_client_test.py --bin ${apps})
 waybill_long_run(relay HOURS 1 PROGRAMS relay_test ENVIRONMENT WAYBILL_RELAY_HISTORIES=20000
