@@ -282,6 +282,12 @@ interface Session {
   # next news, or after `waitMs` (one minute at the most) without any. Zeros, or the numbers of another
   # process: at once, and with all that is remembered. Who follows asks again and again, one call at a time,
   # and simply ceases to. `overloaded`: too many wait.
+  peerAlarms @74 (node :Text) -> (outcome :AlarmsOutcome);
+  # Another node's alarms, with the changes that this one remembers, for a client that has no login there.
+  # `unreachable`: that node does not respond.
+  canStop @75 (reserve :Bool) -> (outcome :StopOutcome);
+  # Whether every partition keeps confirming without this node. `reserve`, for administrators: if so, other nodes
+  # that reserve are told to wait until this one has stopped, or for two minutes.
   tellAlarms @38 (source :Text, alarms :List(Alarm), staysMs :UInt64) -> (outcome :Done);
   # A client's own alarms, for this node's desk: `producer-gave-up`, `inbox-holes`, and those that begin with `outbox-`.
   # Of each, `name`, `detail` and `raised` count. Their subject is `source` (128 bytes at most), with the user's name.
@@ -1325,6 +1331,17 @@ struct AlarmsOutcome {
       missed @5 :UInt64;          # news that are not remembered any more
     }
     error @6 :Error;
+  }
+}
+
+struct StopOutcome {
+  union {
+    ok :group {
+      canStop @0 :Bool;
+      text @1 :Text;              # lines for people
+      isFinal @2 :Bool;           # it cannot, and waiting does not help
+    }
+    error @3 :Error;
   }
 }
 

@@ -1,8 +1,11 @@
 // The calls about nodes, placement, the cluster's version, and alarms.
 #include "actors/admin/exchange.hpp"
+#include "actors/figures/figures_desk.hpp"
+#include "actors/figures/stop_survey.hpp"
 #include "actors/node/version_keeper.hpp"
 #include "actors/process_figures.hpp"
 #include "actors/rules/alarms/told_alarms.hpp"
+#include "net/model/node_health.hpp"
 
 namespace waybill {
 
@@ -11,6 +14,7 @@ namespace {
 constexpr std::size_t moved_replicas_max = 100; ///< of a partition
 constexpr std::size_t adopted_topics_max = 1'000;
 constexpr milliseconds alarms_wait_max{60'000};
+constexpr milliseconds peer_alarms_age_max{500};
 
 // ---- Nodes --------------------------------------------------------------------------------------
 
@@ -82,6 +86,21 @@ void serve(const model::set_membership_request& request, const plain_reply& repl
   reply.relay<done>(reply.change(atom::nodes_v, request.node, request.state));
 }
 
+call_terms terms(const model::can_stop_request& request, const admin_caller& /*caller*/) {
+  return {{request.reserve ? need{} : need{need::kind::oversee}}};
+}
+void serve(const model::can_stop_request& request,
+           const admin_reply<model::stop_permission>& reply) {
+  auto& session = reply.session();
+  const auto survey = spawn_stop_survey(session.self->system(), session.args.node,
+                                        request.reserve ? stop_request::reserve : stop_request::ask,
+                                        session.short_timeout());
+  reply.await<stop_verdict>(reply.request(survey, atom::verify_v),
+                            [reply](const stop_verdict& found) {
+                              reply.send({found.can_stop, found.text, found.is_final});
+                            });
+}
+
 // ---- Placement ----------------------------------------------------------------------------------
 
 call_terms terms(const model::move_partition_request& request, const admin_caller& /*caller*/) {
@@ -146,6 +165,22 @@ void serve(const model::alarms_request& request, const admin_reply<alarm_list>& 
                               });
 }
 
+void serve(const model::peer_alarms_request& request, const admin_reply<alarm_list>& reply) {
+  const auto send = [&request, reply](const picture_ptr& cluster) {
+    const auto found = std::ranges::find(cluster->nodes, request.node,
+                                         [](const pictured_node& each) { return each.node.name; });
+    if (found == cluster->nodes.end() || found->late.is_stale)
+      return reply.refuse(
+          {ec::unreachable, "node " + reply.node().node + " gets no response from it"});
+    const auto& news = *found->news;
+    reply.send({found->node.record.started, news.changes->empty() ? 0 : news.changes->back().number,
+                to_model(news.raised), news.unlisted, to_model(*news.changes)});
+  };
+  const auto metrics =
+      find_role<figures_desk_actor>(reply.session().self->system(), role::figures_desk);
+  reply.await<picture_ptr>(reply.request(metrics, atom::list_v, peer_alarms_age_max), send);
+}
+
 call_terms terms(const model::tell_alarms_request& /*request*/, const admin_caller& caller) {
   if (caller.is_node() || !caller.grants.empty())
     return {};
@@ -177,6 +212,8 @@ std::span<const call_row> cluster_rows() {
       row<model::force_leader_request, terms, serve>,
       row<model::adopt_request, terms, serve>,
       row<model::alarms_request, on_cluster<need::kind::oversee>, serve>,
+      row<model::peer_alarms_request, on_cluster<need::kind::oversee>, serve>,
+      row<model::can_stop_request, terms, serve>,
       row<model::tell_alarms_request, terms, serve>,
   };
   return rows;

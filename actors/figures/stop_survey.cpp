@@ -164,4 +164,24 @@ void survey_stop(caf::actor_system& system, context_ptr node, stop_request kind,
   system.spawn(survey, std::move(node));
 }
 
+stop_survey_actor spawn_stop_survey(caf::actor_system& system, context_ptr node, stop_request kind,
+                                    milliseconds timeout) {
+  const auto relay = [kind, timeout](caf::event_based_actor* self,
+                                     const context_ptr& here) -> caf::behavior {
+    const auto promise = std::make_shared<caf::response_promise>();
+    return {[=](atom::verify) {
+              *promise = self->make_response_promise();
+              survey_stop(self->system(), here, kind, timeout,
+                          [to = caf::actor_cast<caf::actor>(self)](stop_verdict found) {
+                            caf::anon_send(to, std::move(found));
+                          });
+            },
+            [self, promise](const stop_verdict& found) {
+              promise->deliver(found);
+              self->quit();
+            }};
+  };
+  return caf::actor_cast<stop_survey_actor>(system.spawn(relay, std::move(node)));
+}
+
 } // namespace waybill

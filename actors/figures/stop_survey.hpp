@@ -21,8 +21,19 @@ struct stop_verdict {
   bool is_final = false; ///< it cannot, and waiting does not help
 };
 
+} // namespace waybill
+
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(waybill::stop_verdict)
+
+namespace waybill {
+
 /// Calls back once, from a thread of the actors. @param patience for each actor that is asked
 void survey_stop(caf::actor_system& system, context_ptr node, stop_request kind,
                  milliseconds patience, std::function<void(stop_verdict)> then);
+
+/// The same for an actor, which sends this one `atom::verify` once and gets the verdict.
+using stop_survey_actor = caf::typed_actor<caf::replies_to<atom::verify>::with<stop_verdict>>;
+[[nodiscard]] stop_survey_actor spawn_stop_survey(caf::actor_system& system, context_ptr node,
+                                                  stop_request kind, milliseconds timeout);
 
 } // namespace waybill

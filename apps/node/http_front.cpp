@@ -307,8 +307,8 @@ serve_at(const std::string& key, listen_address address, const node_config& conf
   options.listen = to_string(address);
   const auto& settings = config.values();
   const auto advertised = advertised_to_clients(settings, address, settings.http.advertise);
-  options.names =
-      http::host_names(settings.http.hosts + "," + address.host + "," + advertised.host);
+  options.names = http::host_names(settings.http.hosts + "," + address.host + "," +
+                                   advertised.host + "," + settings.node.id);
   options.limits = config.bounds().http;
   options.routes = routes_of(state);
   options.origins = origin_policy_of(config.values());

@@ -32,6 +32,18 @@ constexpr std::string_view go_on = "HTTP/1.1 100 Continue\r\n\r\n";
 
 answer refusal(unsigned status, std::string why) { return {status, shared_bytes{std::move(why)}}; }
 
+/// The certificates may be replaced while the server runs.
+bool is_certified_host(std::string_view header, const server_options& options) {
+  if (!options.keys)
+    return false;
+  std::vector<std::string> names;
+  const auto keys = options.keys->now();
+  for (const auto& each : keys->needed)
+    if (!each.is_authority)
+      std::ranges::transform(each.facts.hosts, std::back_inserter(names), in_small_letters);
+  return is_known_host(header, names);
+}
+
 } // namespace
 
 struct served_peer::held_request {
@@ -223,7 +235,8 @@ kj::Promise<answer> served_peer::dispatch() {
   auto what = std::move(parser_.head());
   if (kj::tryParseHttpMethod(what.method.c_str()) == nullptr)
     return refusal(501, "The method " + shown(what.method) + " is not supported.\n");
-  if (what.headers.contains("host") && !is_known_host(what.header("host"), options.names))
+  if (what.headers.contains("host") && !is_known_host(what.header("host"), options.names) &&
+      !is_certified_host(what.header("host"), options))
     return refusal(421, "This node is not known as " + shown(what.header("host")) +
                             ": use its IP address, or add the name to http.hosts.\n");
   const auto found = std::ranges::find(options.routes, what.path, &route::path);

@@ -1,5 +1,6 @@
 // The tables of nodes, alarms, adoptions and AMQP declarations, and of their calls.
 #include "net/model/call_table.hpp"
+#include "net/model/node_health.hpp"
 
 #include <algorithm>
 
@@ -179,6 +180,11 @@ WAYBILL_CALL(alarms_request, "alarms",
                  WAYBILL_WIRE(after, "after"),
                  WAYBILL_WIRE(wait, "waitMs"),
              });
+WAYBILL_CALL(peer_alarms_request, "peerAlarms", {WAYBILL_WIRE(node, "node")});
+WAYBILL_TABLE(stop_permission, "", "",
+              {WAYBILL_WIRE(can_stop, "canStop"), WAYBILL_WIRE(text, "text"),
+               WAYBILL_WIRE(is_final, "isFinal")});
+WAYBILL_CALL(can_stop_request, "canStop", {WAYBILL_WIRE(reserve, "reserve")});
 WAYBILL_CALL(tell_alarms_request, "tellAlarms",
              {
                  WAYBILL_WIRE(source, "source"),

@@ -201,7 +201,7 @@ def a_delayed_report_claims_no_more(s: Scene) -> None:
     """The command stops the node just before the report, and the node continues two seconds later."""
     node = s.node.process.pid
     pause = f"kill -STOP {node}; (sleep 2; kill -CONT {node}) >/dev/null 2>&1 &"
-    (summary,) = s.cli.objects("backup", "run", s.work / "delayed", "--name", "delayed", "--after-each", pause)
+    (summary,) = s.cli.objects("backup", "run", s.work / "new/parents/delayed", "--name", "delayed", "--after-each", pause)
     (listed,) = (each for each in s.cli.objects("backup", "list")[0]["backups"] if each["name"] == "delayed")
     excess = datetime.datetime.fromisoformat(listed["reached"]) - datetime.datetime.fromisoformat(summary["reached"])
     must("the cluster records the time that was reached", excess.total_seconds() < 1.5, (summary, listed))
@@ -209,7 +209,7 @@ def a_delayed_report_claims_no_more(s: Scene) -> None:
 
 def mistakes_are_refused(s: Scene) -> None:
     cases: list[tuple[tuple[programs.Word, ...], str]] = [
-        ((s.orders,), "is a file"), ((s.work / "data",), "is a node's data directory"),
+        ((s.orders,), "is a file"), (("",), "empty"), ((s.work / "data",), "is a node's data directory"),
         ((bases_of(s.archive)[0],), "name the directory above it"),
         ((s.archive, "--after-each", ""), "must not be empty"), ((s.archive, "--late-after", "9999d"), "10 years")]
     for words, why in cases:

@@ -178,7 +178,12 @@ failure not_granted(const std::string& user, const need& what) {
   if (what.what != need::kind::enter && what.topic.ends_with('*') && is_name_pattern(what.topic))
     least.topic = "'" + what.topic + "'";
   const auto option = least.what == verb::look ? "monitor " + least.topic : to_string(least);
-  return {ec::not_allowed, user + " may not " + deed_of(what) +
+  // A producer or a consumer is refused here first, when it looks for the topic.
+  const auto others = what.what != need::kind::know
+                          ? ""
+                          : " (a producer needs --publish " + least.topic +
+                                ", and a consumer --consume " + least.topic + "/GROUP)";
+  return {ec::not_allowed, user + " may not " + deed_of(what) + others +
                                "; an administrator can change that: waybill user set " + user +
                                " --" + option};
 }

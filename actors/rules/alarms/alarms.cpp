@@ -139,7 +139,8 @@ constexpr std::array kinds{
     alarm_kind{"coordinator-lost",
                "ZooKeeper has not answered for coordinator.session-timeout, or refuses access. "
                "Leaders keep serving, but there are no elections and no new topics.",
-               "Check the ZooKeeper servers (`zkServer.sh status`) and the network, and compare "
+               "Check the ZooKeeper servers (`journalctl -u waybill-zookeeper -u waybill-tunnel`, "
+               "or `zkServer.sh status`) and the network, and compare "
                "the node's coordinator settings with those of the other nodes."},
     alarm_kind{"unknown-copy",
                "The node has a replica of a topic that the coordinator does not know. It is kept, "

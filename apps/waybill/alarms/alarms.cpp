@@ -170,10 +170,10 @@ private:
 
   void run(const node_info& node, const std::string& address, alarm_list known) {
     try {
-      auto depot = impatient_client(c_, address);
+      alarm_reader reader{c_, node, address};
       for (bool answers = true; !is_over();) {
         try {
-          auto news = depot.alarms_after(known, ask_alarms_again);
+          auto news = reader.next(known, ask_alarms_again);
           heard_ = steady_clock::now();
           answers = true;
           tell(node, known, news);

@@ -1,6 +1,9 @@
 // Asks all nodes of a cluster for their alarms at once.
 #include "apps/waybill/alarms/node_alarms.hpp"
 
+#include "net/client/ask.hpp"
+#include "net/model/node_health.hpp"
+
 #include <thread>
 
 namespace waybill::cli {
@@ -20,6 +23,28 @@ client impatient_client(const context& c, const std::string& servers) {
                               : c.as.open_node(servers, std::move(options));
 }
 
+alarm_list alarm_reader::next(const alarm_list& known, milliseconds wait) {
+  if (!relay_)
+    try {
+      if (!direct_)
+        direct_.emplace(impatient_client(c_, address_));
+      return direct_->alarms_after(known, wait);
+    } catch (const client_error& e) {
+      if (e.code() != ec::not_allowed || address_ == c_.servers)
+        throw;
+      direct_.reset();
+      relay_.emplace(impatient_client(c_, c_.servers));
+    }
+  std::this_thread::sleep_for(wait);
+  auto list = ask(*relay_, model::peer_alarms_request{node_});
+  if (list.started == known.started) {
+    std::erase_if(list.changes,
+                  [&known](const alarm_info& each) { return each.number <= known.last; });
+    list.missed = list.changes.empty() ? 0 : list.changes.front().number - known.last - 1;
+  }
+  return list;
+}
+
 std::string address_of(const node_info& node, std::size_t nodes, const std::string& servers) {
   return node.clients.empty() && nodes == 1 ? servers : node.clients;
 }
@@ -36,7 +61,7 @@ std::vector<told_alarms> ask_for_alarms(const std::vector<node_info>& nodes, con
     }
     asking.emplace_back([&one = all[i], &c, address] {
       try {
-        one.list = impatient_client(c, address).alarms();
+        one.list = alarm_reader{c, one.node, address}.next({}, {});
       } catch (const std::exception& e) {
         one.why = e.what();
       }

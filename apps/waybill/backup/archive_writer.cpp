@@ -46,6 +46,8 @@ result<void> make_private_folder(const fs::path& folder) {
 /// Null: the path may hold an archive.
 const char* objection_to_archive(const fs::path& path) {
   std::error_code error; // creating the directory or its lock reports it
+  if (path.empty())
+    return "is empty: name a directory for the backup";
   if (fs::is_regular_file(path, error))
     return "is a file: name a directory for the backup";
   if (fs::exists(path / "FORMAT", error))
@@ -75,9 +77,13 @@ bool write_all(const descriptor& file, std::string_view bytes) {
 result<descriptor> lock_archive(const fs::path& archive) {
   if (const auto* const why = objection_to_archive(archive))
     return failure{ec::bad_argument, "`" + archive.string() + "` " + why};
-  if (std::error_code error; !fs::is_directory(archive, error))
-    if (auto made = make_private_folder(archive); !made)
-      return made.error();
+  fs::path folder;
+  for (const auto& name : archive) {
+    folder /= name;
+    if (std::error_code error; !fs::is_directory(folder, error))
+      if (auto made = make_private_folder(folder); !made)
+        return made.error();
+  }
   const auto path = archive / "LOCK";
   descriptor lock{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)};
   if (lock && ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) {

@@ -38,7 +38,8 @@ struct findings {
   std::vector<std::pair<std::string, partition_info>> offline, waiting, under_replicated;
   std::map<std::string, std::size_t> wanted; ///< replicas of each partition, by topic
   std::vector<node_alarm> alarms;
-  std::vector<std::string> unheard; ///< nodes that did not tell their alarms
+  std::vector<std::string> unheard;         ///< nodes that did not tell their alarms
+  std::vector<std::string> unheard_reasons; ///< for each of those, its name and why
 
   [[nodiscard]] bool is_well() const {
     const auto is_harmless = [](const node_alarm& each) {
@@ -57,11 +58,13 @@ void add_alarms(const context& c, findings& found) {
     nodes.push_back(each.node);
   for (auto& each : ask_for_alarms(nodes, c))
     if (!each.why.empty() && !each.node.is_leaving() &&
-        (!each.node.clients.empty() || nodes.size() == 1))
+        (!each.node.clients.empty() || nodes.size() == 1)) {
       found.unheard.push_back(each.node.name);
-    else
+      found.unheard_reasons.push_back(each.node.name + ": " + printable(each.why, 400));
+    } else {
       for (auto& alarm : each.list.raised)
         found.alarms.push_back({each.node.name, std::move(alarm)});
+    }
 }
 
 findings look(client& depot, const context& c) {
@@ -159,7 +162,7 @@ std::string findings_text(const findings& found) {
          section("Partitions waiting for replicas", waiting) + "\n" + nodes.text() +
          section("Offline partitions", offline) + section("Under-replicated partitions", small) +
          section("Alarms", alarms) +
-         section("Nodes that did not report their alarms", found.unheard);
+         section("Nodes that did not report their alarms", found.unheard_reasons);
 }
 
 status show(context& c) {

@@ -21,9 +21,6 @@ namespace waybill::cli {
 
 namespace {
 
-/// The service also listens at this socket, and recognises root there.
-constexpr const char* usual_socket = "/run/waybill/waybill.sock";
-
 std::string take_variable(const char* name) {
   auto* const value = std::getenv(name);
   const std::string text = value ? value : "";

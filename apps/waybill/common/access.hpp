@@ -9,6 +9,8 @@
 namespace waybill::cli {
 
 inline constexpr const char* usual_servers = "127.0.0.1:7411";
+/// The service also listens at this socket, and recognises root there.
+inline constexpr const char* usual_socket = "/run/waybill/waybill.sock";
 
 /// The login that `waybill login` keeps, in a file that only its user can read.
 struct kept_login {

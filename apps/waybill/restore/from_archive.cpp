@@ -368,7 +368,8 @@ status restore_archive(context& c, const restore_options& options) {
       paragraph("Restored " + counted(catalog.topics.size(), "topic") + " into `" + options.into +
                 "`, with cluster version " + std::to_string(version) +
                 ". Start a node on it. A cluster needs an unused coordinator.root: start this "
-                "node before empty ones, and then run `waybill cluster adopt`. Maximum retention "
+                "node before empty ones, and then run `waybill cluster adopt` and `waybill "
+                "rebalance`. Maximum retention "
                 "and the expiry of queues begin five minutes after the node's start.");
   answer(c, said.object, said.text);
   return status::done;

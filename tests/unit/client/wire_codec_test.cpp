@@ -2,6 +2,7 @@
 #include "net/model/amqp_definitions.hpp"
 #include "net/model/backups.hpp"
 #include "net/model/clients.hpp"
+#include "net/model/node_health.hpp"
 #include "net/model/tables.hpp"
 #include "net/wire_codec.hpp"
 
@@ -121,6 +122,8 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &list_backups_request::call,
                                  &list_connections_request::call,
                                  &close_connection_request::call,
+                                 &peer_alarms_request::call,
+                                 &can_stop_request::call,
                                  &list_group_members_request::call,
                                  &list_users_request::call,
                                  &change_user_request::call,
