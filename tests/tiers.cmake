@@ -41,13 +41,13 @@ set(WAYBILL_QUICK_TESTS
 set(WAYBILL_PARALLEL_TESTS simulation_test simulate_command subproject installed peers_secured)
 
 # These compute all the time, and run at a lower priority.
-set(WAYBILL_BUSY_TESTS ${WAYBILL_PARALLEL_TESTS} debian_packages storage_faults_test store_test
+set(WAYBILL_BUSY_TESTS ${WAYBILL_PARALLEL_TESTS} release_files storage_faults_test store_test
                        segments_test delivery_model_test)
 
 # These take half a minute or more, and start first so that no run ends with one of them alone.
 set(WAYBILL_SLOW_TESTS
   storage_faults_test client_test rudeness_test limits_test transfer_test coordinator_test
-  operations lost amqp_examples outbox_test ends_postgresql_commands debian_packages kafka_failover
+  operations lost amqp_examples outbox_test ends_postgresql_commands release_files cluster_page kafka_failover
   kafka_group_cluster kafka_backpressure kafka_group_scale)
 
 # A renamed test must not leave its tier unnoticed.

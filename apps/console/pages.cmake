@@ -34,7 +34,8 @@ if(NOT CMAKE_SCRIPT_MODE_FILE)
       DEPENDS ${sources} ${from}/bundle.js ${from}/package.json ${from}/package-lock.json ${work}/wanted
               ${CMAKE_CURRENT_FUNCTION_LIST_FILE}
       COMMENT "Building the console" VERBATIM)
-    waybill_embed(${target} console_files ${work}/pages DEPENDS ${work}/built)
+    waybill_embed(${target} waybill::api::console_files ${work}/pages HEADER net/api/embedded.hpp
+                  DEPENDS ${work}/built)
   endfunction()
   return()
 endif()

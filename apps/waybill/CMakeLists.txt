@@ -35,7 +35,7 @@ add_library(waybill_commands STATIC
   bench/commands.cpp bench/filter_pass.cpp bench/load.cpp bench/measurement.cpp bench/reading.cpp bench/receiver.cpp
   browse/browse.cpp browse/browse_text.cpp
   cluster/adopt.cpp cluster/commands.cpp cluster/finalize.cpp cluster/status.cpp cluster/up.cpp
-  cluster/wholeness.cpp
+  cluster/init.cpp cluster/inventory.cpp cluster/machine_files.cpp cluster/wholeness.cpp
   common/access.cpp common/advice.cpp common/help.cpp common/known_names.cpp common/options.cpp
   consume/consume.cpp consume/consume_exec.cpp consume/consume_options.cpp consume/joining.cpp
   copy/acknowledger.cpp copy/command.cpp copy/copy_run.cpp copy/partition_copier.cpp copy/routing.cpp
@@ -59,7 +59,7 @@ add_library(waybill_commands STATIC
   work/behind_inbox.cpp work/bound_statement.cpp work/http_line.cpp work/init_process.cpp work/post.cpp
   work/sql_work.cpp work/work.cpp work/worker.cpp work/worker_process.cpp)
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
-                      PRIVATE waybill_archive waybill_limits waybill_rules waybill_storage waybill_tls
+                      PRIVATE waybill_archive waybill_config waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)
 target_link_libraries(waybill_commands PRIVATE waybill_archive waybill_records waybill_amqp_records)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
@@ -68,6 +68,10 @@ waybill_units(waybill_commands PRECOMPILED json
   HOT messages "/(consume|export|import|line_sender|other_input|preparing|publish)[.]"
   HOT messages "^bench/(load|reading|receiver)|^copy/(acknowledger|copy_run|partition_copier|routing|source_log)"
   COLD parser "^all_commands|^common/(advice|help|options)[.]|^(backup|restore|bench|cluster)/")
+include(embed)
+file(GLOB templates CONFIGURE_DEPENDS cluster/templates/*)
+waybill_embed(waybill_commands waybill::cli::cluster::templates ${CMAKE_CURRENT_SOURCE_DIR}/cluster/templates
+              HEADER apps/waybill/cluster/machine_files.hpp DEPENDS ${templates})
 
 add_executable(waybill main.cpp)
 target_link_libraries(waybill PRIVATE waybill_commands)

@@ -353,7 +353,8 @@ def tools(r: Recorder) -> None:
         certs new certs one=127.0.0.1
         certs list certs
         certs renew certs --all
-        certs change-ca certs --unchecked""")
+        certs change-ca certs --unchecked
+        cluster init machines n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3""")
     benchmarks = [f"bench {each} --messages 20 --warm-up 0" for each in ("publish", "latency", "fan-in")]
     benchmarks += [f"bench {each} --messages 20" for each in ("end-to-end", "paced")] + ["bench filter --messages 200"]
     benchmarks += ["bench publish --transactional --messages 20 --warm-up 0"]

@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""Builds the Debian packages out of a built tree, looks at what is in them, and runs it.
+"""Looks at what is in the Debian packages of scripts/release, and runs it.
 
 What is in them: who owns it, where it lies, what it depends on, which files are the administrator's, whether
 the unit is one that systemd understands. Then both packages are unpacked and the node in them is run; and,
 where the test runs as root, they are installed, removed and purged by dpkg below a directory of its own.
 
-Example: tests/install/package_test.py --build build/release
+Example: tests/install/package_test.py --dist build/dist
 """
 import argparse
 import os
@@ -43,9 +43,8 @@ class Package:
             must(f"{self.file.name} has {path}", path in self.members, sorted(self.members))
 
 
-def build_packages(build, work):
-    run("cpack", "--config", build / "CPackConfig.cmake", "-B", work / "packages")
-    files = sorted((work / "packages").glob("*.deb"))
+def read_packages(dist, work):
+    files = [dist / name for name in (dist / "SHA256SUMS").read_text().split() if name.endswith(".deb")]
     must("there are two packages", len(files) == 2, files)
     found = [Package(file, work) for file in files]
     by_name = {each.fields["Package"]: each for each in found}
@@ -189,11 +188,11 @@ def dpkg_installs_and_removes(runtime, development, work):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--build", type=pathlib.Path, required=True, help="the build's directory")
+    parser.add_argument("--dist", type=pathlib.Path, required=True, help="the folder that scripts/release has written")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="waybill-package-") as directory:
         work = pathlib.Path(directory)
-        runtime, development = build_packages(options.build.resolve(), work)
+        runtime, development = read_packages(options.dist.resolve(), work)
         for package in (runtime, development):
             every_file_is_in_its_place(package)
         the_programs(runtime)

@@ -61,6 +61,11 @@ waybill_long_run(orders_mariadb HOURS 1 PROGRAMS waybilld waybill
           --kills 50 --database mariadb --seed ${seed})
 waybill_long_run(move HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/amqp/gateway/move_test.py --bin ${apps} --messages 100000)
+waybill_long_run(archive HOURS 1 PROGRAMS installable
+  COMMAND ${tests}/install/archive_test.py --dist ${PROJECT_BINARY_DIR}/dist --debian)
+waybill_long_run(cluster_page HOURS 1 PROGRAMS installable
+  COMMAND ${tests}/install/cluster_page_test.py --dist ${PROJECT_BINARY_DIR}/dist --long)
+set_tests_properties(long_archive long_cluster_page PROPERTIES FIXTURES_REQUIRED release)
 waybill_long_run(logins HOURS 1 PROGRAMS waybilld waybill waybill-connect-bench
   COMMAND ${tests}/peers/secured connect bench --bin ${apps} --rounds 1 --clients 2000 --seconds 0.5)
 waybill_long_run(python_client HOURS 1 PROGRAMS waybilld waybill

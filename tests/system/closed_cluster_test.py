@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Three machines from nothing to a closed cluster, by the commands of docs/cluster.md as they stand there; and then
+"""Three machines from nothing to a closed cluster, set up by hand with `waybill certs`; and then
 what may happen to such a cluster.
 
 Example: sudo tests/system/closed_cluster_test.py --bin build/release/apps
@@ -11,26 +11,50 @@ import sys
 
 sys.dont_write_bytecode = True
 import zookeeper_stranger  # noqa: E402
-from machines import ROOT, ZOOKEEPERS, World, in_a_world, until  # noqa: E402
+from machines import ZOOKEEPERS, World, in_a_world, until  # noqa: E402
 from support.checks import must, say  # noqa: E402
 
 PASSWORD = "a few words in a row\n"
 AS_SHOP = "--ca certs/ca.crt --secret-file shop.token"
+NODES = """\
+waybill certs new certs depot-1=10.0.0.1 depot-2=10.0.0.2 depot-3=10.0.0.3
+for n in 1 2 3; do
+  scp -r certs/depot-$n/. root@10.0.0.$n:/etc/waybill/tls/
+  ssh root@10.0.0.$n 'cat > /etc/waybill/waybilld.ini && systemctl enable --now waybilld' <<END
+[node]
+id = "depot-$n"
+data-dir = "/var/lib/waybill"
+actor-listen = "10.0.0.$n:7412"
+[net]
+listen = "10.0.0.$n:7411"
+[coordinator]
+servers = "10.0.0.7:2181,10.0.0.8:2181,10.0.0.9:2181"
+END
+done
+"""
+PEOPLE = """\
+ssh -t root@10.0.0.1 waybill user add anna --administer --password
+waybill login 10.0.0.1:7411 --user anna --ca certs/ca.crt
+"""
+TOKENS = """\
+waybill topic create orders
+waybill user add shop --publish 'orders*' --consume invoices/billing --token > shop.token
+waybill user may shop publish refunds || echo "as it should be"
+waybill publish orders --body 'two boxes' --server 10.0.0.2 --ca certs/ca.crt --secret-file shop.token
+"""
 
 
-def the_page_is_followed(w: World) -> None:
-    page = (ROOT / "docs" / "cluster.md").read_text(encoding="utf-8")
-    nodes, people, tokens = re.findall(r"^```sh\n(.*?)^```", page, re.MULTILINE | re.DOTALL)
-    w.sh(nodes)
-    for line in people.splitlines():
+def it_is_set_up_by_hand(w: World) -> None:
+    w.sh(NODES)
+    for line in PEOPLE.splitlines():
         w.sh(line, PASSWORD)
     until("the nodes have met", lambda: w.try_sh("waybill cluster status")[0] == 0)
-    said = w.sh(tokens)
+    said = w.sh(TOKENS)
     must("shop may not", "no: it may publish orders* as it should be" in said, said)
     must("the message is there", "two boxes" in w.sh("waybill browse orders"))
     for path in ("/waybill", "/waybill/security/users/anna", "/waybill/topics/orders"):
         must(f"{path} is closed to strangers", zookeeper_stranger.is_closed("10.0.0.7", path))
-    say("docs/cluster.md: a closed cluster of nodes that are each process 1")
+    say("a closed cluster of nodes that are each process 1")
 
 
 def alarms_of(w: World, number: int) -> str:
@@ -135,7 +159,7 @@ def test(w: World) -> None:
         w.add_machine(number)
     w.refused(w.on(1, "waybilld --node.data-dir=/var/lib/bare --net.listen=10.0.0.1:7411 "
                       f"--node.actor-listen=10.0.0.1:7412 --coordinator.servers={ZOOKEEPERS}"), "waybill certs new")
-    the_page_is_followed(w)
+    it_is_set_up_by_hand(w)
     a_grant_holds_everywhere_at_once(w)
     a_node_without_zookeeper_goes_by_what_it_knew(w)
     a_login_outlives_its_node(w)

@@ -3,6 +3,7 @@
 #include "apps/waybill/cluster/adopt.hpp"
 #include "apps/waybill/cluster/control.hpp"
 #include "apps/waybill/cluster/finalize.hpp"
+#include "apps/waybill/cluster/init.hpp"
 #include "apps/waybill/cluster/plan.hpp"
 #include "apps/waybill/cluster/status.hpp"
 #include "apps/waybill/cluster/up.hpp"
@@ -112,10 +113,11 @@ void add_up(command_spec& all, context& c) {
 } // namespace
 
 void add_cluster_commands(command_spec& app, context& c) {
-  auto& all = *app.add_subcommand(
-      "cluster", "Check or upgrade a cluster, or run a local one to test failures");
+  auto& all =
+      *app.add_subcommand("cluster", "Set up, check or upgrade a cluster, or run a local one");
   all.require_subcommand(1);
   all.footer("Example: waybill cluster up, and from another terminal: waybill cluster kill 2");
+  cluster::add_init_command(all, c);
   add_up(all, c);
   cluster::add_status_command(all, c);
   cluster::add_adopt_command(all, c);

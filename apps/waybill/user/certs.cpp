@@ -1,4 +1,5 @@
 // `waybill certs`: a CA for a cluster's nodes, their certificates, and renewals.
+#include "apps/waybill/cluster/inventory.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/descriptor.hpp"
 #include "apps/waybill/common/table.hpp"
@@ -54,6 +55,9 @@ status tell_certificates(context& c, const certs_settings& s,
 }
 
 std::string copy_advice(const certs_settings& s) {
+  if (std::filesystem::exists(std::filesystem::path{s.folder} / cluster::inventory_file_name))
+    return "Run " + s.folder +
+           "/deploy to install the certificates. A running node loads the new files within 10 s.";
   return "Copy the files in " + s.folder +
          "/NODE to /etc/waybill/tls on each node. A running node loads them within 10 s.";
 }
@@ -124,9 +128,8 @@ descriptor dial_node(const std::string& host, std::uint16_t port) {
 }
 
 /// Why the node is not ready for the next step; empty: it is.
-std::string why_not_ready(const certs_folder& folder, const std::string& node,
-                          const tls::certificate& names, std::uint16_t port) {
-  const auto host = names.addresses.empty() ? names.hosts.back() : names.addresses.front();
+std::string why_not_ready_at(const std::string& host, std::uint16_t port,
+                             const certs_folder& folder, const std::string& node) {
   const auto line = dial_node(host, port);
   const auto [own, authorities] = folder.visitor_by_newest();
   const auto role = tls::context::of_node(own, authorities, renewed_within);
@@ -148,6 +151,20 @@ std::string why_not_ready(const certs_folder& folder, const std::string& node,
   return shows_old && folder.stage() == certs_folder::change::new_one_signs
              ? "it still presents a certificate of the old CA"
              : "";
+}
+
+/// Some hosts of a certificate may be those of a load balancer, so each is tried.
+std::string why_not_ready(const certs_folder& folder, const std::string& node,
+                          const tls::certificate& names, std::uint16_t port) {
+  auto hosts = names.addresses;
+  std::ranges::remove_copy(names.hosts, std::back_inserter(hosts), node);
+  if (names.addresses.empty())
+    hosts.push_back(node);
+  std::vector<std::string> reasons;
+  for (const auto& host : hosts)
+    if (reasons.emplace_back(why_not_ready_at(host, port, folder, node)).empty())
+      return {};
+  return joined(reasons, "; ");
 }
 
 status change_authority(context& c, const certs_settings& s) {

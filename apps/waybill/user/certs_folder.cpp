@@ -101,6 +101,16 @@ void certs_folder::issue_by(const tls::key_pair& signer, const std::string& node
                             readers::group));
   must_have(tls::write_file(folder / "node.key", own.key, readers::group));
   must_have(tls::write_file(folder / "node.crt", own.chain, readers::all));
+  if (exists(folder / "zookeeper.pem"))
+    combine(node);
+}
+
+void certs_folder::combine(const std::string& node) const {
+  const auto folder = at_ / node;
+  must_have(tls::write_file(folder / "zookeeper.pem",
+                            must_have(tls::read_private_file(folder / "node.key")) +
+                                must_have(tls::read_public_file(folder / "node.crt")),
+                            readers::group));
 }
 
 void certs_folder::issue(const std::string& node, const std::vector<std::string>& hosts) const {

@@ -25,6 +25,9 @@ public:
   void issue(const std::string& node, const std::vector<std::string>& hosts) const;
   /// Likewise, with the names that the node's certificate has.
   void renew(const std::string& node) const;
+  /// Writes `zookeeper.pem`: key and certificate in one file, as ZooKeeper needs them. From then on
+  /// that file is renewed with them.
+  void combine(const std::string& node) const;
 
   // ---- Another CA, in three steps
   enum class change : std::uint8_t { none, both_trusted, new_one_signs };
