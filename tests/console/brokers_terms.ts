@@ -64,6 +64,10 @@ export const brokersTerms: Tests = {
     await page.setViewportSize(desk);
     await toScreen(page, "Connections");
     await sees(row(page, "mailer <eu>"), /AMQP 1 channel .* 127\.0\.0\.1:\d+ .*B\/s .*B\/s/);
+    const lines = await row(page, "mailer <eu>")
+      .getByText("1 channel")
+      .evaluate((text) => text.getBoundingClientRect().height / parseFloat(getComputedStyle(text).fontSize));
+    assert.ok(lines < 2, "no column is so narrow that its words break");
     await inspect(scene, "connections-of-amqp");
     await page.setViewportSize(desk);
     await press(row(page, "mailer <eu>"), "Close …");

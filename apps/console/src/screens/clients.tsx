@@ -102,7 +102,6 @@ const connectionColumns: Column<Connection>[] = [
   },
   {
     title: "User and address",
-    look: "wide",
     cell: (row) => (
       <>
         <Foreign text={row.user} /> {!["owner", "nothing"].includes(row.login) && <None>({row.login})</None>}
