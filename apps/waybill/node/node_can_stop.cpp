@@ -52,8 +52,12 @@ std::optional<model::stop_permission> ask_at_socket(const context& c,
   try {
     client node{options.socket, std::move(settings)};
     return ask(node, model::can_stop_request{options.wait.has_value()});
-  } catch (const client_error&) {
-    return std::nullopt;
+  } catch (const client_error& e) {
+    if (e.code() == ec::not_allowed || e.code() == ec::version_unsupported)
+      return std::nullopt;
+    // Another node may be at the HTTP address.
+    return model::stop_permission{.text = "No answer at " + options.socket + ".\n" +
+                                          sentence(e.what()) + "\n"};
   }
 }
 
@@ -71,7 +75,7 @@ status report_can_stop(const context& c, const model::stop_permission& found) {
   return found.can_stop ? status::done : status::failed;
 }
 
-status wait_until_can_stop(context& c, const can_stop_options& options) {
+status wait_until_can_stop(context& c, can_stop_options options) {
   using clock = std::chrono::steady_clock;
   // Far below the clock's range.
   const auto deadline = clock::now() + std::min<milliseconds>(options.wait.value_or(milliseconds{}),
@@ -79,6 +83,10 @@ status wait_until_can_stop(context& c, const can_stop_options& options) {
   std::string last_reason;
   for (;;) {
     auto found = ask_at_socket(c, options);
+    if (!found && !options.socket.empty())
+      c.err.note("The node at " + std::exchange(options.socket, {}) +
+                 " is too old or does not know this user: asking the node at " + options.http +
+                 ".");
     if (!found)
       found = ask_over_http(c, options);
     if (found->can_stop || found->is_final || !options.wait)
