@@ -47,12 +47,13 @@ def every_client_publishes(site: Site) -> None:
     typed = len(SETUP + printed[3:])
     must("at most ten commands are typed", typed <= 10, typed)
     must("each client has published", sorted(bodies(site, 2)) == ["amqp", "http", "kafka", "native"], bodies(site, 2))
-    for each in ADMINISTRATOR:
+    for each in ADMINISTRATOR[:2]:
         site.sh(each, typed="a few words in a row\n")
+    site.until("\n".join(ADMINISTRATOR[2:]))  # a new replica may still be catching up
     say(f"{typed} commands until four kinds of client have published")
     site.sh("waybill user add reader --consume other/group --token > reader.token")
-    site.try_sh(printed[5].replace("shop", "reader") + " -X message.timeout.ms=5000")
-    site.until("grep 'a producer needs --publish orders' /var/log/waybilld.log", on=1)
+    site.until(printed[5].replace("shop", "reader") + " -X message.timeout.ms=2000 || true\n"
+               "ssh 10.0.0.1 cat /var/log/waybilld.log | grep 'a producer needs --publish orders'")
 
 
 def start_capture(file: Path) -> subprocess.Popen[bytes]:
@@ -112,7 +113,11 @@ def root_on_a_node_needs_no_login(site: Site) -> None:
     site.until("waybill cluster status && waybill alarms", on=2)
     site.sh("cp /etc/waybill/tls/node.crt .; echo broken > /etc/waybill/tls/node.crt; kill -HUP $(cat /run/waybilld.pid)", on=3)
     site.until("waybill alarms | grep 'n3.*certificate-unusable'", on=2)
-    site.sh("cp node.crt /etc/waybill/tls", on=3)
+    follower = site.sh("waybill alarms --follow > followed 2>&1 & echo $!", on=2)
+    site.until("grep certificate-unusable followed", on=2)
+    site.sh("cp node.crt /etc/waybill/tls; kill -HUP $(cat /run/waybilld.pid)", on=3)
+    site.until(f"grep 'over  n3  certificate-unusable' followed && kill {follower}", on=2)
+    site.refused("waybill --server /run/another.sock node can-stop", "No answer at", on=3)
     # As where HTTP listens only at the machine's address.
     site.sh("iptables -A INPUT -i lo -p tcp --dport 7413 -j REJECT", on=3)
     site.refused("setpriv --reuid nobody waybill node can-stop --wait 1s", "Stopped waiting", on=3)
@@ -135,6 +140,10 @@ def a_node_is_added_from_the_archive(site: Site) -> None:
         status = site.sh(f"curl -so /dev/null -w '%{{http_code}}' --cacert cluster/ca.crt -H 'Host: {name}:7413' "
                          '-H "Authorization: Bearer $(cat shop.token)" https://host4.example.org:7413/v1/topics')
         must(f"HTTP answers {expected} to {name}", status == expected, status)
+    upgrade = re.findall(r"sudo tar .*\n.*", (ROOT / "docs/upgrading.md").read_text(encoding="utf-8"))[0]
+    site.sh("systemctl stop waybilld", on=4)
+    site.refused("cluster/deploy n4", "waybilld is stopped, and stays so")
+    site.sh(f"cd {site.home}; {upgrade}", on=4)
     say("a fourth node, from the archive")
 
 
@@ -143,6 +152,8 @@ def nothing_is_overwritten(site: Site) -> None:
     before = site.sh(f"echo '; mine' >> /etc/waybill/waybilld.ini; {state}", on=1)
     site.refused(f"{site.home}/cluster/n2/install", "already the node n1", on=1)
     site.refused(SETUP[1].replace("init cluster", "init again") + "; again/deploy", "belongs to another cluster")
+    site.refused("mkdir waybill-9.0.0; tar -czf next.tgz waybill-9.0.0; cluster/deploy --package next.tgz", "does not upgrade")
+    site.refused(r"sed -i 's/$/\r/' again/n2/install; again/deploy", "Windows line endings")
     must("a changed configuration is reported", "keeping /etc/waybill/waybilld.ini" in site.sh("cluster/deploy"))
     must("no file has changed, and nothing was restarted", site.sh(state, on=1) == before)
 
@@ -199,7 +210,9 @@ def a_single_node_joins_an_existing_ensemble(site: Site) -> None:
     for number in 1, 2, 3:
         site.sh(f"cat {site.home}/second/ca.crt >> /etc/waybill/tls/ca.crt", on=number)
     site.refused("second/deploy a --keep-data", "a node is running")
-    site.sh("systemctl stop waybilld", on=5)
+    site.sh("systemctl stop waybilld; sed -i 's/^; lease = .*/lease = 77s/' /etc/waybill/waybilld.ini", on=5)
+    site.refused("second/deploy a --keep-data", "waybilld.ini: delivery.lease deploy: failed")
+    site.sh("printf '[delivery]\\nlease = 77s\\n' >> second/a/waybilld.ini")
     site.sh("second/deploy --package waybill_*.deb --keep-data")
     site.sh(from_the_page(r"waybill cluster adopt .*") + " --yes", on=5)
     site.until("waybill cluster status", on=6)

@@ -46,6 +46,7 @@ def settings(folder: str) -> str:
 def wrong_arguments_write_nothing() -> None:
     for machine, reason in WRONG.items():
         refused(reason, "c", *TWO, machine)
+    refused("The directory comes first", *THREE, "n4=10.0.0.4")
     refused("at least three", "c", *TWO)
     refused("at most 100", "c", *(f"n{n}=10.0.0.{n}" for n in range(1, 102)))
     refused("needs --zookeeper-ca", "c", *THREE, "--zookeeper", "z:2181")
@@ -83,11 +84,24 @@ def nothing_is_overwritten() -> None:
     must("they run no ZooKeeper", len(list(Path("c").glob("*/zoo.cfg"))) == 3)
 
 
+def a_machine_can_be_corrected() -> None:
+    run(*INIT, "c", *THREE)
+    output = run(*INIT, "c", *THREE, "n4=10.0.0.44")
+    must("the steps are those for a further node", "rebalance" in output and "shop.token" not in output, output)
+    refused("delete its folder", "c", "n4=10.0.0.4")
+    Path("c/n4").rename("c/n5")
+    refused("not issued for this machine", "c", "n5=10.0.0.5")
+    run(*INIT, "c", "n4=10.0.0.4")
+    must("it has the new address", '"10.0.0.4"' in settings("c/n4"))
+
+
 def an_existing_ensemble_is_used() -> None:
     run(*INIT, "c", *THREE, "--zookeeper", "z1:2181,z2:2181", "--zookeeper-plain")
     run(*INIT, "c", "n4=10.0.0.4")
     must("a later node uses it too", 'servers = "z1:2181,z2:2181"' in settings("c/n4"))
     must("there is no further service", not list(Path("c").glob("*/*.service")))
+    Path("both.pem").write_text(Path("c/ca.key").read_text() + Path("c/ca.crt").read_text())
+    refused("has a private key", "d", *THREE, "--zookeeper", "z1:2281", "--zookeeper-ca", "both.pem")
     run(*INIT, "d", *THREE, "--zookeeper", "z1:2281,10.0.0.9:2281", "--zookeeper-ca", "c/ca.crt")
     tunnel = Path("d/n1/stunnel.conf").read_text()
     must("each server is verified", "checkHost = z1\n" in tunnel and "checkIP = 10.0.0.9\n" in tunnel, tunnel)
@@ -95,7 +109,7 @@ def an_existing_ensemble_is_used() -> None:
 
 
 def the_directory_stays_text() -> None:
-    for name in "anna's $(cluster)", "a=b":
+    for name in "anna's $(cluster)", "./a=b":
         deploy = json.loads(run(*INIT, name, *THREE, "--json"))["commands"][0]
         must("the printed command runs the script", shlex.split(deploy)[0] == f"{name}/deploy"
              and "Usage: deploy" in run("sh", "-c", deploy.replace("--package", "--help")), deploy)
@@ -109,7 +123,7 @@ def systemd_accepts_the_units() -> None:
 
 def main() -> None:
     for case in (wrong_arguments_write_nothing, nothing_is_overwritten, an_existing_ensemble_is_used,
-                 the_directory_stays_text, systemd_accepts_the_units):
+                 a_machine_can_be_corrected, the_directory_stays_text, systemd_accepts_the_units):
         with tempfile.TemporaryDirectory(prefix="waybill-init-") as directory:
             os.chdir(directory)
             case()

@@ -52,6 +52,9 @@ void write_if_missing(const fs::path& file, std::string_view text) {
 }
 
 inventory new_inventory(const init_options& options) {
+  if (options.directory.find('=') < options.directory.find('/'))
+    throw usage_error{"The directory comes first, as in: waybill cluster init cluster " +
+                      printable(options.directory, 200) + " …"};
   std::error_code error;
   if (fs::exists(options.directory, error) &&
       !(fs::is_directory(options.directory) && fs::is_empty(options.directory)))
@@ -89,6 +92,15 @@ inventory existing_inventory(const init_options& options) {
     throw usage_error{
         "This cluster's ZooKeeper was chosen when its directory was written: leave out "
         "the --zookeeper options."};
+  // Deleting its folder frees a machine's name and address. ZooKeeper's servers are in every
+  // folder.
+  auto& all = known.machines;
+  all.erase(std::remove_if(all.begin() + static_cast<std::ptrdiff_t>(known.zookeeper_servers),
+                           all.end(),
+                           [&file](const machine& each) {
+                             return !fs::exists(file.parent_path() / each.name);
+                           }),
+            all.end());
   return known;
 }
 
@@ -101,11 +113,16 @@ std::string ensemble_authority(const init_options& options, const inventory& clu
   auto text = contents_of(file);
   if (const auto parsed = tls::read_certificates(text); !parsed)
     throw client_error{{ec::bad_argument, file + " " + parsed.error().detail}};
+  if (text.find("PRIVATE KEY") != std::string::npos)
+    throw client_error{
+        {ec::bad_argument, file + " has a private key, which every machine would get: name a file "
+                                  "with only the CA's certificate."}};
   return text;
 }
 
 /// A new CA, secret or key would shut the running nodes out.
-void check_keys(const fs::path& directory, const std::vector<machine>& named) {
+void check_keys(const fs::path& directory, const inventory& before,
+                const std::vector<machine>& named) {
   const bool is_in_use = !certs_folder{directory}.nodes().empty();
   const auto require = [](const fs::path& file) {
     if (!fs::exists(file))
@@ -115,6 +132,10 @@ void check_keys(const fs::path& directory, const std::vector<machine>& named) {
   for (const auto& each : named)
     if (fs::exists(directory / each.name / "node.key") ||
         fs::exists(directory / each.name / "node.crt")) {
+      if (std::ranges::count(before.machines, each) == 0)
+        throw usage_error{
+            (directory / each.name).string() +
+            " has a certificate that was not issued for this machine: move that folder away."};
       require(directory / each.name / "node.key");
       require(directory / each.name / "node.crt");
     } else if (is_in_use) {
@@ -214,10 +235,11 @@ status init(context& c, const init_options& options) {
   std::ranges::transform(options.machines, named.begin(), parse_machine);
   std::error_code error;
   const bool exists = fs::exists(directory / inventory_file_name, error);
-  auto cluster = exists ? existing_inventory(options) : new_inventory(options);
+  const auto before = exists ? existing_inventory(options) : new_inventory(options);
+  auto cluster = before;
   add_machines(cluster, named);
   const auto authority = ensemble_authority(options, cluster);
-  check_keys(directory, named);
+  check_keys(directory, before, named);
 
   // The inventory comes first, so that the same command completes an interrupted run.
   if (!exists) {
@@ -252,7 +274,8 @@ status init(context& c, const init_options& options) {
                         : "Traffic to ZooKeeper is not encrypted: keep it on a private network.",
                     0, 0) +
             "\n";
-  for (const auto& step : next_steps(directory, named, named.size() == cluster.machines.size())) {
+  const bool is_new = before.machines.empty() || named == before.machines;
+  for (const auto& step : next_steps(directory, named, is_new)) {
     text += "\n" + wrapped(step.title + ":", 0, 0) + "\n";
     for (const auto& each : step.commands) {
       text += "  " + each + "\n";

@@ -70,15 +70,15 @@ bool is_host_of_one_machine(const std::string& host) {
                  : host != "localhost";
 }
 
-void check_distinct(const machine& added, const machine& other) {
+void check_distinct(const machine& added, const machine& other, const std::string& advice) {
   const auto& host = added.hosts.front();
   if (lowercase(added.name) == lowercase(other.name))
     throw usage_error{"The cluster already has " + other.name + "=" + joined(other.hosts, ",") +
-                      ". Repeat it exactly, or give the new machine another name."};
+                      ". Repeat it exactly, or give the new machine another name." + advice};
   if (contains(other.hosts, host) || contains(added.hosts, other.hosts.front()))
-    throw usage_error{other.name + " and " + added.name + " both have the address " +
+    throw usage_error{"The nodes " + other.name + " and " + added.name + " both have the address " +
                       (contains(other.hosts, host) ? host : other.hosts.front()) +
-                      ": each node needs its own machine."};
+                      ": each node needs its own machine." + advice};
   // A node is recognised by its name among the hosts of a certificate.
   if (contains(other.hosts, lowercase(added.name)) || contains(added.hosts, lowercase(other.name)))
     throw usage_error{"The name of " + other.name + " or " + added.name +
@@ -113,6 +113,7 @@ std::vector<std::string> parse_ensemble(const std::string& text) {
 }
 
 void add_machines(inventory& to, const std::vector<machine>& machines) {
+  const auto known = to.machines.size();
   std::set<std::string> named;
   for (const auto& each : machines) {
     if (!named.insert(lowercase(each.name)).second)
@@ -122,8 +123,12 @@ void add_machines(inventory& to, const std::vector<machine>& machines) {
     if (to.machines.size() == machines_max)
       throw usage_error{"This command sets up at most " + std::to_string(machines_max) +
                         " machines."};
-    for (const auto& other : to.machines)
-      check_distinct(each, other);
+    for (std::size_t i = 0; i < to.machines.size(); ++i)
+      check_distinct(each, to.machines[i],
+                     i >= known ? ""
+                     : i < to.zookeeper_servers
+                         ? " If nothing is deployed yet, begin again in a new directory."
+                         : " If " + to.machines[i].name + " is not in use, delete its folder.");
     to.machines.push_back(each);
   }
 }

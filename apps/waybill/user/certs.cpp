@@ -56,8 +56,8 @@ status tell_certificates(context& c, const certs_settings& s,
 
 std::string copy_advice(const certs_settings& s) {
   if (std::filesystem::exists(std::filesystem::path{s.folder} / cluster::inventory_file_name))
-    return "Run " + s.folder +
-           "/deploy to install the certificates. A running node loads the new files within 10 s.";
+    return "Run the script `deploy` in " + s.folder +
+           " to install the certificates. A running node loads the new files within 10 s.";
   return "Copy the files in " + s.folder +
          "/NODE to /etc/waybill/tls on each node. A running node loads them within 10 s.";
 }
