@@ -103,7 +103,7 @@ class Table(unittest.TestCase):
     def test_every_peer_stands_in_one_table(self):
         text = tables_of({"machine": {"processor": "some", "cores": 2, "hypervisor": None, "memory_gib": 8, "kernel": "6",
                                       "file_system": "ext4"}}, row(), ours(workload="W2-latency"), row(nodes=3))
-        for words in ("redis 7, 1 node |", "redis 7, 3 nodes", "waybill 7, 1 node", "Machine: some, 2 cores, 8 GiB", "floor"):
+        for words in ("redis 7, 1 node |", "redis 7, 3 nodes", "waybill 7, 1 node", "Machine: some, 2 cores, 8 GiB", "baseline"):
             self.assertIn(words, text)
 
     def test_the_tables_go_between_two_marks_and_nothing_else_changes(self):

@@ -306,7 +306,7 @@ void add_init_command(command_spec& group, context& c) {
       ->required();
   auto* ensemble =
       command->add_option("--zookeeper", options->ensemble, "Use this existing ensemble")
-          ->type_name("HOST:PORT,…");
+          ->type_name("HOST:PORT,...");
   auto* authority =
       command
           ->add_option("--zookeeper-ca", options->ensemble_ca,
