@@ -46,7 +46,10 @@ add_library(waybill_rules STATIC
   rules/serving/fetch_history.cpp rules/serving/group_purges.cpp
   rules/serving/trash_handler.cpp rules/serving/trash_reader.cpp
   rules/replication/upgrade.cpp rules/replication/deleted_topics.cpp
-  rules/delivery/dispatch_suspects.cpp
+  rules/delivery/dispatch_suspects.cpp rules/delivery/dispatch_applied.cpp rules/delivery/dispatch_transactions.cpp
+  rules/delivery/groups_transactions.cpp rules/delivery/home_table.cpp rules/delivery/part_table.cpp
+  rules/serving/part_handler.cpp rules/serving/transaction_home.cpp rules/serving/transaction_keys.cpp
+  rules/serving/transaction_names.cpp rules/serving/consumer_leases.cpp
   rules/replication/offline_reason.cpp)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_records waybill_limits)
 
@@ -138,6 +141,7 @@ waybill_units(waybill_rules
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
   COLD control "/trash_(eviction|reader)[.]|/access/(logins|users)"
   HOT grants "/access/"
+  HOT transactions "/(home_table|part_(handler|table)|transaction_(home|keys|names))[.]"
   HOT delivery "/(delivery|filter)/"
   HOT replication "/transaction_handler[.]"
   HOT serving "/serving/"

@@ -39,7 +39,11 @@ static_assert(none_is_local(crossing_ids{}), "CAF would send a message without i
 constexpr bool is_known(replica_answer::kind x) { return x <= replica_answer::kind::refused; }
 constexpr bool is_known(install_piece::kind x) { return x <= install_piece::kind::finish; }
 constexpr bool is_known(close_verdict x) { return x <= close_verdict::in_use; }
-constexpr bool is_known(settle_kind x) { return x <= settle_kind::lend; }
+constexpr bool is_known(settle_kind x) { return x <= settle_kind::hold; }
+constexpr bool is_known(transaction_state x) { return x <= transaction_state::unknown; }
+constexpr bool is_known(transaction_request::kind x) {
+  return x <= transaction_request::kind::end_part;
+}
 constexpr bool is_known(seek_target::kind x) { return x <= seek_target::kind::time; }
 constexpr bool is_known(verify_finding x) { return x <= verify_finding::lost; }
 constexpr bool is_known(standing::place x) {

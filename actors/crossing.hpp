@@ -43,9 +43,9 @@
   X(chunk, 6)                                                                                      \
   X(chunk::message, 5)                                                                             \
   X(taken_message, 3)                                                                              \
-  X(settle_request, 8, 7)                                                                          \
-  X(settle_outcome, 3)                                                                             \
-  X(offset_request, 7, 5, 5)                                                                       \
+  X(settle_request, 9, 7, 8)                                                                       \
+  X(settle_outcome, 4, 3, 3)                                                                       \
+  X(offset_request, 8, 5, 5)                                                                       \
   X(group_position, 4, 3, 3)                                                                       \
   /* transactions */                                                                               \
   X(transaction_decision, 3)                                                                       \
@@ -56,6 +56,18 @@
   X(listed_transaction, 7)                                                                         \
   X(undecided_list, 3)                                                                             \
   X(transaction_view, 6)                                                                           \
+  X(transaction_id, 3)                                                                             \
+  X(transaction_producer, 2)                                                                       \
+  X(listed_part, 2)                                                                                \
+  X(request_number, 3)                                                                             \
+  X(named_entry, 2)                                                                                \
+  X(batch_receipt, 2)                                                                              \
+  X(client_connection, 2)                                                                          \
+  X(position_number, 2)                                                                            \
+  X(held_position, 5)                                                                              \
+  X(transaction_request, 19)                                                                       \
+  X(described_name, 6)                                                                             \
+  X(transaction_response, 8)                                                                       \
   /* administration */                                                                             \
   X(group_policy, 17, 7, 16)                                                                       \
   X(group_counts, 14, 11)                                                                          \

@@ -86,6 +86,9 @@ CAF_ADD_TYPE_ID(waybill, (waybill::discard_options))
 CAF_ADD_TYPE_ID(waybill, (waybill::trash_request))
 CAF_ADD_TYPE_ID(waybill, (waybill::trash_result))
 CAF_ADD_TYPE_ID(waybill, (waybill::partition_contents))
+CAF_ADD_TYPE_ID(waybill, (waybill::transaction_id))
+CAF_ADD_TYPE_ID(waybill, (waybill::transaction_request))
+CAF_ADD_TYPE_ID(waybill, (waybill::transaction_response))
 CAF_END_TYPE_ID_BLOCK(waybill)
 
 // Types for one node alone: CAF leaves their contents out when it writes a message. None of them

@@ -168,6 +168,7 @@ struct DecisionRecord {
   # Changes undecided messages only. Commits apply first.
   committed @0 :List(OffsetRange);
   rolledBack @1 :List(OffsetRange);
+  steps @2 :List(TransactionStep);   # apply afterwards, in this order
 }
 
 struct RetentionRecord {
@@ -412,6 +413,8 @@ struct Transactions {
   committed @4 :Tally;
   rolledBack @5 :Tally;
   expired @6 :Tally;                        # rolled back by retention
+  parts @7 :TransactionParts;               # their messages are undecided too
+  home @8 :TransactionHome;
 }
 
 struct TrashItem {
@@ -470,4 +473,149 @@ struct PartitionState {
   trash @23 :Trash;                        # none: nothing was ever in it
   unclaimed @24 :List(OffsetRange);        # groups started behind these, and none has received them
   unkept @25 :List(OffsetRange);           # from `keptFrom` on, but released before keeping began
+}
+
+# ---- Transactions across partitions (docs/internals/transactions.md), from format 4 on
+
+struct TransactionId {
+  # The receipt of its anchor.
+  entry @0 :Position;
+  topicId @1 :UInt64;
+  partition @2 :UInt32;
+  anchor @3 :UInt64;
+}
+
+struct TransactionProducer {
+  id @0 :UInt64;      # 0: none
+  epoch @1 :UInt64;
+}
+
+struct TransactionStep {
+  action @0 :UInt8;   # of a part: 1 open, 2 hold acks, 3 hold position, 4 seal, 5 outcome, 6 end, 7 fence;
+                      # of a home: 8 begin, 9 join, 10 decide, 11 finish, 12 name, 13 reset
+  id @1 :TransactionId;
+  producer @2 :TransactionProducer;
+  commits @3 :Bool;
+  cause @4 :UInt8;    # of a decision: 0 client, 1 timeout, 2 replaced, 3 refused, 4 manual
+  user @5 :Text;
+  after @6 :List(NamedEntry);   # the step is never restored without these
+  acks @7 :HeldAcks;
+  position @8 :HeldPosition;
+  parts @9 :List(ListedPart);
+  timeoutMs @10 :Int64;
+  name @11 :RegisteredName;
+  receipts @12 :List(BatchReceipt);
+  reset @13 :HomeReset;
+}
+
+struct NamedEntry {
+  topicId @0 :UInt64;
+  partition @1 :UInt32;
+  index @2 :UInt64;
+}
+
+struct TransactionParts {
+  parts @0 :List(TransactionPart);
+  producers @1 :List(ProducerProgress);
+  fences @2 :List(ReadFence);
+}
+
+struct TransactionPart {
+  id @0 :TransactionId;
+  producer @1 :TransactionProducer;
+  user @2 :Text;
+  opened @3 :Int64;
+  openedIn @4 :UInt64;    # the leader's epoch
+  sealed @5 :UInt64;      # the index of the vote; 0: none
+  lostGroup @6 :Bool;     # a group was deleted with its holds
+  ranges @7 :List(PartRange);   # undecided
+  acks @8 :List(HeldAcks);
+  positions @9 :List(HeldPosition);
+}
+
+struct PartRange {
+  messages @0 :OffsetRange;
+  entry @1 :Position;     # of the first message
+  prepared @2 :Int64;
+}
+
+struct HeldAcks {
+  group @0 :Text;
+  messages @1 :List(OffsetRange);
+}
+
+struct HeldPosition {
+  group @0 :Text;
+  offset @1 :UInt64;
+  metadata @2 :Data;
+  leaderEpoch @3 :Int32 = -1;
+  fence @4 :UInt64;       # with `counter`: the order in which the group's coordinators admitted it
+  counter @5 :UInt64;
+}
+
+struct ProducerProgress {
+  producer @0 :TransactionProducer;
+  highest @1 :TransactionId;
+  group @2 :Text;         # of its last held position, like the next two
+  fence @3 :UInt64;
+  counter @4 :UInt64;
+  used @5 :Int64;
+}
+
+struct ReadFence {
+  group @0 :Text;
+  fence @1 :UInt64;
+  used @2 :Int64;
+}
+
+struct TransactionHome {
+  transactions @0 :List(HomeTransaction);   # that are not finished
+  names @1 :List(RegisteredName);
+  reset @2 :HomeReset;
+}
+
+struct HomeTransaction {
+  id @0 :TransactionId;
+  named @1 :UInt8;        # as RegisteredName.kind; 0: it has no name
+  name @2 :Data;
+  user @3 :Text;
+  producer @4 :TransactionProducer;
+  begun @5 :Int64;
+  timeoutMs @6 :Int64;
+  parts @7 :List(ListedPart);
+  outcome @8 :UInt8;      # 0 committed, 1 undecided, 2 rolled back
+  inDoubt @9 :Bool;
+}
+
+struct ListedPart {
+  topicId @0 :UInt64;
+  partition @1 :UInt32;
+  topic @2 :Text;
+}
+
+struct RegisteredName {
+  kind @0 :UInt8;         # 1 a transactional id of Kafka's, 2 the key of a request
+  name @1 :Data;
+  used @2 :Int64;
+  last @3 :TransactionId; # absent: none
+  outcome @4 :UInt8;      # of `last`, as in HomeTransaction
+  user @5 :Text;          # of kind 1, like the next three
+  producer @6 :TransactionProducer;
+  previous @7 :TransactionProducer;
+  timeoutMs @8 :Int64;
+  number @9 :UInt64;      # of kind 2, like the rest
+  attempt @10 :UInt64;
+  digest @11 :UInt64;
+  receipts @12 :List(BatchReceipt);
+}
+
+struct BatchReceipt {
+  first @0 :UInt64;
+  entry @1 :Position;
+}
+
+struct HomeReset {
+  forced @0 :UInt64;      # the last epoch whose leader was forced or adopted
+  at @1 :Int64;
+  mayLackDecisions @2 :Bool;
 }

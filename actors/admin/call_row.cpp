@@ -57,6 +57,7 @@ WAYBILL_OWN_CALL(count_group_request);
 WAYBILL_OWN_CALL(close_queue_request);
 WAYBILL_OWN_CALL(read_dead_letters_request);
 WAYBILL_OWN_CALL(discard_dead_letters_request);
+WAYBILL_OWN_CALL(transaction_call);
 WAYBILL_OWN_CALL(group_offset_request);
 WAYBILL_OWN_CALL(find_offset_request);
 WAYBILL_OWN_CALL(delete_records_request);

@@ -6,6 +6,7 @@
 #include "actors/coordination/cluster_records.hpp"
 #include "actors/rules/serving/partition_view.hpp"
 #include "actors/rules/serving/requests.hpp"
+#include "actors/rules/serving/transaction_requests.hpp"
 
 namespace waybill::model {
 
@@ -81,6 +82,15 @@ struct discard_dead_letters_request {
   std::string topic, group;
   std::vector<message_offset> offsets{};
   discard_options discard{};
+};
+
+// ---- Transactions -------------------------------------------------------------------------------
+
+/// Only the node may ask. One with a connection gets `partition_offline` if another node leads.
+struct transaction_call {
+  WAYBILL_ANSWERED_BY(transaction_response);
+  partition_id to{};
+  transaction_request request{};
 };
 
 // ---- Reading by offset --------------------------------------------------------------------------

@@ -45,11 +45,16 @@ void serve(const model::decide_request& request, const admin_reply<model::decide
     reply.session().transactions->decide(request, reply);
 }
 
+void serve(const model::transaction_call& call, const admin_reply<transaction_response>& reply) {
+  reply.session().transactions->pass_on(call, reply);
+}
+
 } // namespace
 
 std::span<const call_row> transaction_rows() {
   static constexpr std::array rows{
       row<model::decide_request, terms, serve>,
+      row<model::transaction_call, node_only, serve>,
       row<model::list_undecided_request, on_topic<need::kind::publish>, serve>,
   };
   return rows;
@@ -89,7 +94,27 @@ void transaction_calls::send(const partition_leader_actor& leader,
       });
 }
 
+void transaction_calls::pass_on(const model::transaction_call& call,
+                                const admin_reply<transaction_response>& reply) {
+  const bool needs_own_node = call.request.connection.serial != 0;
+  peers_.call(
+      session_.self, call.to, call.request, session_.timeout(),
+      [reply](const result<transaction_response>& answer) {
+        if (answer)
+          reply.send(*answer);
+        else
+          reply.fail(answer.error());
+      },
+      [this, id = reply.call(), needs_own_node](const partition_leader_actor& leader) {
+        if (needs_own_node && leader.node() != session_.self->node())
+          return false;
+        session_.watch(id, leader);
+        return true;
+      });
+}
+
 void transaction_calls::forget(const caf::actor_addr& leader) {
+  peers_.forget(leader);
   for (auto topic = topics_.begin(); topic != topics_.end();) {
     auto& leaders = topic->second.leaders;
     std::erase_if(leaders, [&](const auto& each) { return each.second.address() == leader; });

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "actors/admin/exchange.hpp"
+#include "actors/admin/protocol_requests.hpp"
+#include "actors/partition/peer_calls.hpp"
 #include "actors/topic_leaders.hpp"
 
 #include <map>
@@ -14,6 +16,7 @@ public:
   explicit transaction_calls(admin_context& session) : session_{session} {}
 
   void decide(const model::decide_request& request, const admin_reply<model::decide_answer>& reply);
+  void pass_on(const model::transaction_call& call, const admin_reply<transaction_response>& reply);
   /// Later decisions look the leader up again.
   void forget(const caf::actor_addr& leader);
 
@@ -30,6 +33,7 @@ private:
 
   admin_context& session_;
   std::map<std::string, known_topic> topics_; ///< by name
+  peer_calls<admin_actor::pointer> peers_;
 };
 
 } // namespace waybill

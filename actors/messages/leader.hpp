@@ -4,6 +4,7 @@
 #include "actors/messages/replicas.hpp"
 #include "actors/rules/delivery/diagnosis.hpp"
 #include "actors/rules/serving/partition_view.hpp"
+#include "actors/rules/serving/transaction_requests.hpp"
 #include "actors/rules/serving/trash_requests.hpp"
 #include "storage/model/shipping.hpp"
 
@@ -42,7 +43,9 @@ using producer_session_actor = publisher_actor::extend<
     caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
     caf::reacts_to<atom::tick>,
     // From itself, while batches of a Kafka client wait for room.
-    caf::reacts_to<atom::publish>>;
+    caf::reacts_to<atom::publish>,
+    // From the frontend: a batch of a transaction's part in that partition.
+    caf::reacts_to<atom::prepare, call_id, std::uint32_t, transaction_id, shared_bytes>>;
 
 /// CONSUMER SESSION: one subscription of one client.
 using consumer_session_actor = receiver_actor::extend<
@@ -151,6 +154,8 @@ using partition_leader_actor = audited_actor::extend<
     // Likewise, from a partition supervisor that is about to delete the topic. An empty partition
     // then refuses publishes for a few seconds.
     caf::replies_to<atom::remove>::with<partition_contents>,
+    // Likewise, from an admin session or another leader.
+    caf::replies_to<atom::decide, transaction_request>::with<transaction_response>,
     // From a producer session of this node: a batch that has waited for room.
     caf::reacts_to<atom::publish, publisher_actor, publish_request, ticket_ptr>,
     // From a follower.

@@ -343,6 +343,7 @@ serve_metadata(metadata_actor::stateful_pointer<state_holder<metadata_state>> se
 
 metadata_actor spawn_metadata_actor(caf::actor_system& system, context_ptr node) {
   const auto start = std::make_shared<metadata_start>(read_metadata(*node));
+  node->restored = start->restored;
   return system.spawn<caf::detached>(serve_metadata, std::move(node), start);
 }
 

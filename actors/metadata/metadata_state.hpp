@@ -13,6 +13,7 @@ struct metadata_start {
   metadata::sync rules;
   wall_time paused_until{};            ///< automatic discards, after `waybill restore`
   metadata::stored_lines pause_line{}; ///< to store, so that a restart does not end the pause
+  restored_directory restored{};
 };
 [[nodiscard]] metadata_start read_metadata(const node_context& node);
 

@@ -50,7 +50,12 @@ void read_pause(const node_context& node, metadata_start& to) {
   } else if (!stored_cluster_version(data) && !lines_below(data, "restore/begun").empty()) {
     to.paused_until = latest;
     to.pause_line = {{pause_key, "1\n" + std::to_string(latest.time_since_epoch().count())}};
+  } else {
+    return;
   }
+  const auto between = lines_below(data, "restore/between-cuts");
+  to.restored = {to.paused_until - pause_after_restore,
+                 between.empty() || between.front().second.empty()};
 }
 
 std::string awaited_text(const std::vector<std::string>& nodes) {

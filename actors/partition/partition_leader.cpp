@@ -33,7 +33,8 @@ leader_terms terms_of(const partition_leader_args& args) {
                      .confirms = args.confirms,
                      .replicas = args.replicas,
                      .is_clustered = args.node->cluster.is_clustered,
-                     .pace = pace_of(args.node->cluster)};
+                     .pace = pace_of(args.node->cluster),
+                     .restored = args.node->restored};
   if (terms.is_clustered && args.partitions > 1)
     terms.broadcast_grace = args.node->cluster.broadcast_grace;
   for (const auto& each : args.peers)
@@ -70,7 +71,7 @@ public:
               find_role<storage_writer_actor>(self->system(), role::storage_writer)),
         record_(self, *scope_.node, args.partition), replicas_(scope_, disk_, args),
         served_(terms_of(args), args.retention, scope_.node->bounds,
-                {{disk_, record_, replicas_}, scope_, clients_, feed_, transfers_}) {
+                {{disk_, record_, replicas_}, scope_, clients_, feed_, transfers_, transfers_}) {
     for (auto* const each : std::initializer_list<partition_observer*>{
              &clients_, &feed_, &alarms_, &gauges_, &transaction_alarms_, &figures_, &drops_,
              &herald_, &policies_, &books_, &fetches_, this})
@@ -366,6 +367,9 @@ auto partition_leader_state::messages_of_trash() {
         return by<found_offset>(served_.fetches(now()), &fetch_handler::discard, before, how);
       },
       [this](atom::remove) { return contents_to_delete(); },
+      [this](atom::decide, const transaction_request& request) {
+        return by<transaction_response>(served_, &served_partition::transact, request, now());
+      },
       [this](atom::publish, const publisher_actor& from, const publish_request& request,
              const ticket_ptr& ticket) {
         clients_.publish(served_.producers(now()), from, request, ticket);

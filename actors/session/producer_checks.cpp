@@ -4,7 +4,7 @@
 #include "actors/access/reserved_producers.hpp"
 #include "storage/amqp/names.hpp"
 #include "storage/kafka/record_batch.hpp"
-#include "storage/model/request_names.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 namespace waybill {
 
@@ -31,10 +31,16 @@ result<void> convert_records(publish_request& request, shared_bytes& batch,
       static_cast<std::uint64_t>(std::max<std::int64_t>(converted->highest_timestamp, 0))};
   request.hash = converted->content;
   request.messages = converted->records;
+  request.is_prepared = converted->is_transactional;
   return {};
 }
 
 } // namespace
+
+batch_kind kind_of(const publish_request& request) {
+  return request.is_prepared && !is_part_producer(request.producer) ? batch_kind::prepared
+                                                                    : batch_kind::plain;
+}
 
 net_limits limits_of_session(const limits& all, std::string_view producer) {
   auto own = limits_of_producer(all, producer);
@@ -49,8 +55,7 @@ result<void> complete_request(publish_request& request, shared_bytes& batch,
                               const net_limits& limits, std::string_view user) {
   if (request.producer == kafka_producer)
     return convert_records(request, batch, limits, user);
-  const auto checked = check_sent(
-      batch.view(), request.is_prepared ? batch_kind::prepared : batch_kind::plain, limits, user);
+  const auto checked = check_sent(batch.view(), kind_of(request), limits, user);
   if (!checked)
     return checked.error();
   request.hash = hash_of(batch.view());

@@ -11,6 +11,9 @@ namespace waybill {
 
 enum class batch_kind : std::uint8_t { plain, prepared };
 
+/// The batch of a transaction's part looks like a plain one.
+[[nodiscard]] batch_kind kind_of(const publish_request& request);
+
 /// A compressed batch must meet the same limits as a plain one. The decompressed copy is dropped
 /// when this returns. @param user as for `check_user_ids`
 [[nodiscard]] inline result<checked_batch> check_sent(std::string_view batch, batch_kind kind,

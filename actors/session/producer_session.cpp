@@ -9,7 +9,7 @@
 #include "actors/topic_leaders.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
-#include "storage/model/request_names.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -66,6 +66,7 @@ struct producer_session_state {
 
   [[nodiscard]] const std::string& topic_name() const { return args.producer.topic; }
   [[nodiscard]] bool is_kafka() const { return args.producer.name == kafka_producer; }
+  [[nodiscard]] bool needs_opening() const { return !is_kafka() && !args.producer.is_for_parts; }
 
   void start(producer_session_args a) {
     args = std::move(a);
@@ -100,7 +101,7 @@ struct producer_session_state {
     if (!choose_places())
       return refuse({ec::unknown_partition, "topic \"" + topic_name() + "\" has partitions 0 to " +
                                                 std::to_string(places.size() - 1) + " only"});
-    if (const auto* why = not_ready(found); why && is_whole() && !is_kafka())
+    if (const auto* why = not_ready(found); why && is_whole() && needs_opening())
       return refuse(*why);
     opening_since = now_of(*self).steady;
     for (std::uint32_t number = 0; number < places.size(); ++number)
@@ -112,7 +113,7 @@ struct producer_session_state {
   }
 
   void open_first(std::uint32_t number, const topic_view::place& partition) {
-    if (is_kafka()) { // its batches need no opening
+    if (!needs_opening()) {
       places[number].open = true;
       return take_place(number, partition);
     }
@@ -255,7 +256,7 @@ struct producer_session_state {
                      partition_text(topic_name(), partition) + " has no leader now; try again"};
     if (is_kafka() && places[partition].leader.node() != self->node())
       return failure{ec::partition_offline, "another node leads the partition; send it there"};
-    if (unanswered.size() >= limits.in_flight_max)
+    if (unanswered.size() >= limits.in_flight_max && !args.producer.is_for_parts)
       return failure{
           ec::overloaded,
           "this producer has reached the number of unconfirmed batches that net.in-flight-max (" +
@@ -285,10 +286,24 @@ struct producer_session_state {
       intake->add({call, partition, std::move(batch), options, now_of(*self).steady});
       return admit_waiting();
     }
-    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     const auto opened = places[partition].told.opened;
     publish_request request{next_question++, args.producer.name, opened, number, previous};
     request.is_prepared = kind == batch_kind::prepared;
+    check_and_forward(call, partition, std::move(request), std::move(batch));
+  }
+
+  void write_part(call_id call, std::uint32_t partition, const transaction_id& id,
+                  shared_bytes batch) {
+    if (const auto why = refusal(partition, batch))
+      return turn_away(call, not_applied(*why));
+    publish_request request{next_question++, to_string(id), {id.home.topic.value}, {}, {}};
+    request.is_prepared = true;
+    check_and_forward(call, partition, std::move(request), std::move(batch));
+  }
+
+  void check_and_forward(call_id call, std::uint32_t partition, publish_request&& request,
+                         shared_bytes batch) {
+    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     if (const auto fine = complete_request(request, batch, limits, args.producer.sender); !fine)
       return turn_away(call, fine.error());
     if (interceptor &&
@@ -442,7 +457,7 @@ struct producer_session_state {
       break;
     }
     const auto limits = limits_of_session(args.node->bounds, args.producer.name);
-    const auto kind = what.request.is_prepared ? batch_kind::prepared : batch_kind::plain;
+    const auto kind = kind_of(what.request);
     auto changed = changed_batch(what.plain.view(), answer, kind, limits);
     if (!changed)
       return bad_change(*interceptor, topic_name(), changed.error());
@@ -545,7 +560,7 @@ struct producer_session_state {
         is_known_elsewhere(found) && !is_kafka() ? std::optional{found.why} : std::nullopt;
     if (found.leader)
       bind(number, found.leader);
-    else if (found.out_of_service && !is_kafka())
+    else if (found.out_of_service && needs_opening())
       p.closed = found.why;
   }
 
@@ -599,6 +614,8 @@ producer_session(producer_session_actor::stateful_pointer<producer_session_state
                batch_number previous, shared_bytes& batch) {
         state.publish(call, partition, number, previous, std::move(batch), batch_kind::prepared);
       },
+      [&state](atom::prepare, call_id call, std::uint32_t partition, const transaction_id& id,
+               shared_bytes& batch) { state.write_part(call, partition, id, std::move(batch)); },
       [&state](atom::close, call_id call) { state.close(call); },
       [self](atom::vanished) { self->quit(); },
       [&state](atom::tick) { state.look_up(); },

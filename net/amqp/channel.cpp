@@ -1,6 +1,8 @@
 // The order of a channel's work, and its two ways to close.
 #include "net/amqp/channel.hpp"
 
+#include "net/amqp/atomic_commit.hpp"
+
 #include <list>
 
 namespace waybill::amqp {
@@ -292,11 +294,19 @@ task<> channel::cancel(basic_cancel what) {
     scope_.write(id::basic_cancel_ok).short_text(what.tag);
 }
 
-/// The publishes come first, and then the acks. A crash in between doubles work, and loses none.
+/// What is not part of the atomic commit follows it: publishes first, and then settlements. A crash
+/// in between doubles work, and loses none.
 task<verdict> channel::commit() {
   co_await drain();
   scope_.incomplete.reset();
-  publishing_.commit();
+  atomic_commit together{scope_, publishing_.commit(), consuming_.uncommitted_acks()};
+  if (together.is_needed()) {
+    auto why = co_await together.run();
+    if (why)
+      co_return why;
+    consuming_.acks_committed();
+  }
+  together.send_rest();
   co_await drain();
   if (!scope_.incomplete) {
     consuming_.commit();

@@ -414,7 +414,8 @@ consuming::settlement consuming::meaning_of(const basic_settle& what) const {
 void consuming::carry_out(const unacked& what, const settlement& as) {
   out_of_consumers_ -= what.from->terms().tag.empty() ? 0 : 1;
   auto& metrics = scope_.all.metrics();
-  ++(as.how == settle_kind::ack    ? metrics.acknowledged
+  const bool is_acked = as.how == settle_kind::ack || as.how == settle_kind::hold;
+  ++(is_acked                      ? metrics.acknowledged
      : as.how == settle_kind::bury ? metrics.rejected
                                    : metrics.requeued);
   // A stream keeps its messages, so a rejection only frees the consumer's prefetch.
@@ -447,19 +448,6 @@ void consuming::recover() {
   for (const auto& [tag, each] : std::exchange(unacked_, {}))
     carry_out(each, {settle_kind::give_back});
   scope_.flush_soon();
-}
-
-void consuming::commit() {
-  for (const auto& [gone, as] : std::exchange(uncommitted_, {}))
-    carry_out(gone.mapped(), as);
-  scope_.flush_soon();
-}
-
-void consuming::roll_back() {
-  for (auto& [gone, as] : std::exchange(uncommitted_, {})) {
-    first_deadline_ = std::min(first_deadline_, gone.mapped().deadline);
-    unacked_.insert(std::move(gone));
-  }
 }
 
 } // namespace waybill::amqp

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "net/amqp/subscription.hpp"
+#include "net/frontend/transaction_plan.hpp"
 
 namespace waybill::amqp {
 
@@ -24,6 +25,10 @@ public:
   [[nodiscard]] verdict settle(const basic_settle& what);
   /// Gives back all that the client has, uncounted.
   void recover();
+  /// The transaction's acks of stored queues, for an atomic commit.
+  [[nodiscard]] std::vector<frontend::transaction_input> uncommitted_acks() const;
+  /// That commit has succeeded, and `commit` has only the other settlements left.
+  void acks_committed();
   void commit();
   void roll_back();
 

@@ -59,14 +59,19 @@ task<> publisher::handle_missing_queue(queue_ptr queue, lane_message message) {
 
 /// This node may have routed by an old view while the queue was declared anew elsewhere. The new
 /// queue then gets the messages, since their publisher may have seen it declared.
-void publisher::abandon(const queue_ptr& queue, std::vector<lane_message> messages) {
+queue_ptr publisher::replace_gone(const queue_ptr& queue) {
   const auto next = records_.lock_view()->queue_of_topic(queue->topic);
   const bool has_successor =
       next && next->stage == queue_stage::ready &&
       (queue->in_memory ? next->id != queue->id : next->topic_number != queue->topic_number);
   topics_.erase(queue->topic);
+  return has_successor ? next : nullptr;
+}
+
+void publisher::abandon(const queue_ptr& queue, std::vector<lane_message> messages) {
+  const auto next = replace_gone(queue);
   for (auto& each : messages)
-    if (has_successor)
+    if (next)
       send(next, 0, std::move(each));
     else if (queue->is_declared())
       each.waiter->queue_gone();

@@ -31,6 +31,8 @@ public:
 
   /// As `partition_writer::append`, or `memory_publisher::send`.
   void send(const queue_ptr& to, std::uint32_t partition, lane_message what);
+  /// Forgets a queue whose topic is gone. @returns the queue that has its name now; null: none
+  [[nodiscard]] queue_ptr replace_gone(const queue_ptr& queue);
   /// Null: `look_up` has not found it, or it has gone since.
   [[nodiscard]] const plain_topic* known_topic(std::string_view name) const;
   /// @errors `unknown_topic`, once the coordinator agrees

@@ -415,11 +415,11 @@ void publishing::ship(way to) {
   if (scope_.is_transactional)
     uncommitted_.emplace_back(what, std::move(to));
   else
-    start(what, to, 0);
+    start(what, to, nullptr);
 }
 
 void publishing::start(const std::shared_ptr<publication>& what, const way& to,
-                       std::uint64_t transaction) {
+                       std::vector<routed_message>* transaction) {
   scope_.client.gathered_bytes -= what->weight;
   ++scope_.all.metrics().published;
   what->expect(to.queues.size(), confirms_);
@@ -433,9 +433,12 @@ void publishing::start(const std::shared_ptr<publication>& what, const way& to,
     auto content = is_bound ? what->message.stored_by_binding() : what->message.stored();
     const auto partition =
         is_bound ? partition_in(to.topics.at(each->topic), content.key, turns_) : to.partition;
-    scope_.all.out.send(
-        each, partition,
-        {what, std::move(content), spans(*what->given, each->terms, delay), transaction});
+    lane_message message{what, std::move(content), spans(*what->given, each->terms, delay),
+                         transaction != nullptr ? scope_.all.last_transaction : 0};
+    if (transaction != nullptr)
+      transaction->push_back({each, partition, std::move(message)});
+    else
+      scope_.all.out.send(each, partition, std::move(message));
   }
 }
 
@@ -446,10 +449,12 @@ void publishing::select_confirms() {
     confirms_ = std::make_shared<confirm_window>();
 }
 
-void publishing::commit() {
-  const auto transaction = ++scope_.all.last_transaction;
+std::vector<routed_message> publishing::commit() {
+  ++scope_.all.last_transaction;
+  std::vector<routed_message> all;
   for (const auto& [what, to] : std::exchange(uncommitted_, {}))
-    start(what, to, transaction);
+    start(what, to, &all);
+  return all;
 }
 
 std::uint64_t publishing::gathered_bytes() const {

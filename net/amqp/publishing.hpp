@@ -12,6 +12,13 @@ namespace waybill::amqp {
 /// What a message costs beside its bytes, so that empty ones are bounded too.
 inline constexpr std::uint64_t publication_bytes = 512;
 
+/// A message of a transaction, for one of its queues.
+struct routed_message {
+  queue_ptr queue;
+  std::uint32_t partition = 0;
+  lane_message what;
+};
+
 class publishing {
 public:
   explicit publishing(channel_scope& scope) : scope_{scope} {}
@@ -34,8 +41,8 @@ public:
   // ---- The channel
   void select_confirms();
   [[nodiscard]] bool is_confirming() const { return confirms_ != nullptr; }
-  /// Sends what the transaction has gathered.
-  void commit();
+  /// What the transaction has gathered. The channel waits until each waiter has its answer.
+  [[nodiscard]] std::vector<routed_message> commit();
   /// The bytes of what `drop_gathered` would forget.
   [[nodiscard]] std::uint64_t gathered_bytes() const;
   /// Forgets the transaction's messages, and one that is not whole.
@@ -64,7 +71,9 @@ private:
   [[nodiscard]] task<verdict> look_up_topic(exchange_ptr exchange);
   [[nodiscard]] verdict route_and_ship(freshness known);
   void ship(way to);
-  void start(const std::shared_ptr<publication>& what, const way& to, std::uint64_t transaction);
+  /// @param transaction gets the messages, which are not sent then; null: none
+  void start(const std::shared_ptr<publication>& what, const way& to,
+             std::vector<routed_message>* transaction);
 
   channel_scope& scope_;
   std::shared_ptr<publication> current_;

@@ -63,8 +63,10 @@ pending<result<subscription_info>> subscription::subscribe() {
         false, terms_.priority}},
       {bridge_.timeout(), scope_.client.deliveries, prefetch_}, *this,
       [this, answer](const result<subscription_info>& opened) {
-        if (opened) // before the first delivery
+        if (opened) { // before the first delivery
           lease_ = opened->lease;
+          topic_ = opened->topic;
+        }
         answer.give(opened);
       });
   return answer;
@@ -159,6 +161,8 @@ void subscription::settle(const held_delivery& which, settle_kind how, std::stri
   news_.insert(id_);
   --out_;
   out_bytes_ -= which.what.bytes;
+  if (how == settle_kind::hold)
+    return;
   if (how == settle_kind::ack) {
     acked_ = {acked_.messages + 1, acked_.bytes + which.what.bytes};
     has_acked_key_ = has_acked_key_ || which.has_key;
@@ -169,6 +173,14 @@ void subscription::settle(const held_delivery& which, settle_kind how, std::stri
     gathered_[{which.partition, how}].add(just(which.what.offset));
   else
     send(which.partition, {0, {}, how, {just(which.what.offset)}, {}, std::string{reason}});
+}
+
+void subscription::hold(std::uint32_t partition, const std::vector<offset_range>& messages,
+                        const transaction_id& id,
+                        const frontend::callback<result<settle_outcome>>& then) {
+  settle_request request{0, {}, settle_kind::hold, messages};
+  request.transaction = id;
+  source_->settle(partition, std::move(request), then);
 }
 
 // ---- Calls to the session -----------------------------------------------------------------------

@@ -32,6 +32,7 @@ public:
 
   [[nodiscard]] const subscription_terms& terms() const { return terms_; }
   [[nodiscard]] subscription_id number() const { return id_; }
+  [[nodiscard]] topic_id topic() const { return topic_; }
   /// @param prefetch 0: as many as the node allows
   [[nodiscard]] task<verdict> open(std::uint32_t prefetch);
   [[nodiscard]] bool is_open() const { return source_ && source_->is_open(); }
@@ -51,8 +52,12 @@ public:
   void give_back_waiting();
   /// Messages that are out with the client.
   [[nodiscard]] std::uint64_t out() const { return out_; }
-  /// Acks, and what is given back, leave together at the next `flush`.
+  /// Acks, and what is given back, leave together at the next `flush`. For `settle_kind::hold`,
+  /// nothing is sent: a transaction has acknowledged the message.
   void settle(const held_delivery& which, settle_kind how, std::string_view reason = {});
+  /// @pre `is_open`
+  void hold(std::uint32_t partition, const std::vector<offset_range>& messages,
+            const transaction_id& id, const frontend::callback<result<settle_outcome>>& then);
 
   // ---- Credit. The channel can wait for each call that changes a group.
   void set_prefetch(std::uint32_t prefetch);
@@ -107,6 +112,7 @@ private:
   bridge& bridge_;
   const subscription_terms terms_;
   const subscription_id id_;
+  topic_id topic_;
   std::unique_ptr<message_source> source_; ///< null before `open`
   std::optional<failure> ended_;
   std::map<std::pair<std::uint32_t, settle_kind>, offset_set> gathered_; ///< by partition

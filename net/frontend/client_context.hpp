@@ -10,6 +10,7 @@
 #include "net/frontend/protocol.hpp"
 #include "net/frontend/requests.hpp"
 #include "net/frontend/subscription.hpp"
+#include "net/frontend/transaction_plan.hpp"
 
 namespace waybill {
 class registered_connection;
@@ -129,6 +130,9 @@ public:
   /// @param then gets an outcome for each lease, in their order, within ten seconds of the lookup
   void settle(std::string topic, std::string group, std::vector<detached_lease> leases,
               settle_request how, callback<result<std::vector<settle_outcome>>> then);
+  /// Publishes and acknowledges all or nothing, and adds a commit to the edge counts. The plan's
+  /// user and sender are set here. The protocol of a request holds its memory.
+  void transact(transaction_plan plan, callback<transaction_report> then);
 
   // ---- Administration
   /// The answer holds only what the user may see.
@@ -204,6 +208,7 @@ private:
   void send(const call_ptr& call);
   /// Delays what a fetch or a backup has read until `deliver-bytes` allows it.
   void answer_within_rate(const call_ptr& call, const admin_answer& answer);
+  void run_transaction(transaction_plan plan, const callback<transaction_report>& then);
   void apply_change(const user_request& request, callback<result<user_details>> then);
 
   loop& loop_;

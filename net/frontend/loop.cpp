@@ -4,6 +4,7 @@
 #include "net/frontend/appender.hpp"
 #include "net/frontend/client_context.hpp"
 #include "net/frontend/loop_queue.hpp"
+#include "net/frontend/transaction_runner.hpp"
 #include "net/frontend/user_requests.hpp"
 #include "net/listening.hpp"
 #include "storage/model/assert.hpp"
@@ -63,6 +64,7 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
   std::uint64_t last_parked = 0, last_spawned = 0;
   std::shared_ptr<admin_client> admin;
   std::unique_ptr<appender> appends;
+  std::unique_ptr<transaction_runner> transactions;
   std::map<const model::call_info*, call_handler> calls;
   std::unordered_set<client_context*> clients;
   std::vector<std::weak_ptr<session>> watched;
@@ -80,6 +82,7 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
     end = kj::mv(ended.fulfiller);
     admin = std::make_shared<admin_client>(self);
     appends = std::make_unique<appender>(self, options_for_appends(self.node().bounds()));
+    transactions = std::make_unique<transaction_runner>(self);
     tasks->add(queue->run(io.unixEventPort));
     self.after(loop_tick_interval, [this] { tick(); });
     add_user_calls(self);
@@ -97,6 +100,7 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
     while (!clients.empty())
       (*clients.begin())->shared_from_this()->close();
     appends.reset();
+    transactions.reset();
     admin->close();
     for (const auto& each : std::exchange(watched, {}))
       if (const auto found = each.lock())
@@ -117,6 +121,7 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
     for (auto& each : std::exchange(watched, {}))
       if (const auto found = each.lock(); found && found->tick())
         watched.push_back(std::move(each));
+    transactions->tick();
     appends->tick();
     appends->report_counts(edge_protocol::native);
     review();
@@ -260,6 +265,8 @@ loop::work loop::park(work then) {
 const std::shared_ptr<admin_client>& loop::shared_admin() const { return impl_->admin; }
 
 appender& loop::shared_appender() const { return *impl_->appends; }
+
+transaction_runner& loop::transactions() const { return *impl_->transactions; }
 
 void loop::add(client_context& client) {
   WAYBILL_ASSERT(is_current());

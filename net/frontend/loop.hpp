@@ -17,6 +17,7 @@ class admin_client;
 class appender;
 class client_context;
 class session;
+class transaction_runner;
 
 /// Unless a function says otherwise, it is called on the loop's own thread.
 class loop final : public scheduler {
@@ -96,6 +97,7 @@ public:
   [[nodiscard]] const std::shared_ptr<admin_client>& shared_admin() const;
   /// Carries what clients `append`.
   [[nodiscard]] appender& shared_appender() const;
+  [[nodiscard]] transaction_runner& transactions() const;
   /// The loop reviews its clients whenever the users change.
   void add(client_context& client);
   void remove(client_context& client);

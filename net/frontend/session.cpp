@@ -229,6 +229,13 @@ void session::prepare(std::uint32_t partition, batch_number number, batch_number
                    partition, number, previous, std::move(batch));
 }
 
+void session::write_part(std::uint32_t partition, const transaction_id& id, shared_bytes batch,
+                         reply then) {
+  if (const auto call = expect(std::move(then)); may_send(call))
+    caf::anon_send(caf::actor_cast<producer_session_actor>(handles_->actor), atom::prepare_v, call,
+                   partition, id, std::move(batch));
+}
+
 void session::settle(std::uint32_t partition, settle_request request, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
     caf::anon_send(caf::actor_cast<consumer_session_actor>(handles_->actor), atom::settle_v, call,

@@ -35,7 +35,8 @@ connection::connection(gateway_state& gateway, frontend::accepted_socket socket)
     : frontend::connection{std::move(socket)}, gateway_{gateway}, metrics_{on().node().kafka()},
       admin_{std::make_shared<frontend::admin_client>(
           on(), frontend::call_timeout{on().node().bounds().kafka.fetch_wait_max +
-                                       on().node().bounds().storage.request_timeout})} {
+                                       on().node().bounds().storage.request_timeout})},
+      identity_{++gateway.last_connection, on().now()} {
   ++metrics_.connections;
 }
 
@@ -167,7 +168,7 @@ bool connection::may_begin_next() {
   }
   return slots_.empty() ||
          (next_.kind() == api_kind::pipelined && slots_.back().kind() == api_kind::pipelined &&
-          slots_.size() < on().node().bounds().net.in_flight_max &&
+          !slots_.back().is_joining && slots_.size() < on().node().bounds().net.in_flight_max &&
           on().now() - slots_.front().dispatched_at < pipelining_lag_max);
 }
 
@@ -266,15 +267,30 @@ void connection::produce(slot& request, const shared_bytes& body) {
         is_closing_ |= !each.outcome.is_ok(); // the only way to tell the client
     complete(request);
   };
-  producers_->handle(std::make_shared<pending_produce>(
-      pending_produce{body, std::move(message), std::move(request.memory), answer}));
+  request.is_joining = in.version() >= first_joining_produce && !message.transactional_id.empty() &&
+                       joiner_.must_join(message);
+  auto batches = std::make_shared<pending_produce>(
+      pending_produce{body, std::move(message), std::move(request.memory), answer});
+  if (!request.is_joining)
+    return producers_->handle(batches);
+  request.handler = join_and_produce(request, std::move(batches));
+  request.handler.start();
+}
+
+frontend::task<> connection::join_and_produce(slot& request,
+                                              std::shared_ptr<pending_produce> batches) {
+  co_await joiner_.join(*client(), batches->message);
+  request.is_joining = false;
+  producers_->handle(batches);
+  wake();
 }
 
 frontend::task<> connection::run_handler(slot& into, shared_bytes body) {
   const auto& header = into.header;
   const request asked{client(),        static_cast<std::int16_t>(header.key),
                       header.format,   header.client_id,
-                      std::move(body), dialled_host_};
+                      std::move(body), dialled_host_,
+                      identity_};
   response_body answer;
   exchange call{gateway_, asked, fetched_topics_, answer};
   const bool is_well_formed = co_await handle_request(call);

@@ -5,6 +5,7 @@
 #include "net/kafka/handlers.hpp"
 #include "net/kafka/produce_handler.hpp"
 #include "net/kafka/rules/apis.hpp"
+#include "net/kafka/transaction_calls.hpp"
 
 namespace waybill::kafka {
 
@@ -30,6 +31,7 @@ private:
     bool is_last = false;     ///< the connection closes after it
     frontend::task<> handler{};
     milliseconds dispatched_at{};
+    bool is_joining = false; ///< no later batch may overtake this Produce
 
     [[nodiscard]] api_kind kind() const {
       return header.info ? header.info->kind : api_kind::opening;
@@ -53,6 +55,7 @@ private:
   // ---- Handling
   void dispatch();
   void produce(slot& request, const shared_bytes& body);
+  frontend::task<> join_and_produce(slot& request, std::shared_ptr<pending_produce> batches);
   frontend::task<> run_handler(slot& into, shared_bytes body);
   void respond(slot& to, std::string_view body);
   void complete(slot& request);
@@ -77,6 +80,7 @@ private:
   kafka_metrics& metrics_;
   const std::shared_ptr<connection*> alive_ = std::make_shared<connection*>(this);
   const std::shared_ptr<frontend::admin_client> admin_;
+  const client_connection identity_;
   login_stage stage_ = login_stage::none;
   std::optional<scram_mechanism> scram_; ///< none: PLAIN
   std::string client_name_, dialled_host_;
@@ -89,6 +93,7 @@ private:
   std::optional<milliseconds> blocked_since_, listing_deadline_;
   bool is_closing_ = false, is_woken_ = false;
 
+  produce_joiner joiner_;
   std::deque<slot> slots_;
   std::optional<produce_handler> producers_;
   std::vector<kj::ArrayPtr<const kj::byte>> writing_; ///< the first slots' pieces

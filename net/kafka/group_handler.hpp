@@ -30,7 +30,7 @@ private:
   [[nodiscard]] group_state surveyed_state(const std::string& id) const;
   /// Like `group_call::kind::describe`, but it also finds groups without a record.
   frontend::task<error> look_up(group_call& call);
-  void find_coordinators();
+  frontend::task<> find_coordinators();
   frontend::task<> join_or_sync(api key);
   frontend::task<> heartbeat_or_leave(api key);
   frontend::task<> describe_groups();
@@ -44,12 +44,23 @@ private:
   /// @returns the highest fence that they have stored
   frontend::task<std::uint64_t> ask_positions(requested_group& group, offset_request::kind what,
                                               std::uint64_t fence);
+  /// Checks the positions, and makes the call. @returns false: all have failed
+  frontend::task<bool> admit_positions(requested_group& group, group_call& call);
+  /// After failures that the client will retry.
+  frontend::task<> prepare_retry(requested_group& group, group_call& call);
   frontend::task<> commit_offsets(requested_group& group);
   frontend::task<> fetch_offsets(requested_group& group);
   [[nodiscard]] survey_ptr recent_survey_for(const std::string& id) const;
   void add_all_topics(requested_group& group, const group_survey& survey) const;
   void finish_fetch(requested_group& group) const;
   frontend::task<> delete_offsets(requested_group& group);
+
+  // ---- Transactions: group_transactions.cpp
+
+  frontend::task<> hold_offsets(requested_group& group);
+  /// Sends `common` to each partition with its position, and fills in the results.
+  frontend::task<> hold_each(const transaction_request& common,
+                             const std::multimap<partition_id, partition_position*>& inputs);
 
   group_host& host_;
   const request& asked_;

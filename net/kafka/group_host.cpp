@@ -52,9 +52,9 @@ error group_host::admit(const group_call& call, group_ptr& group) {
       (!node_.is_coordinator_up() && (call.what == join || call.what == leave)))
     return error::coordinator_not_available;
   const auto& from = call.member.from;
-  const bool creates = (call.what == join && from.id.empty()) ||
-                       (call.what == commit && from.generation < 0) || call.what == remove ||
-                       call.what == expire;
+  const bool commits = call.what == commit || call.what == hold;
+  const bool creates = (call.what == join && from.id.empty()) || (commits && from.generation < 0) ||
+                       call.what == remove || call.what == expire;
   const auto key = group_key_of(call.group);
   if (!owned_.contains(key) && !coordinates(call.group))
     return error::not_coordinator;
@@ -62,7 +62,7 @@ error group_host::admit(const group_call& call, group_ptr& group) {
   const auto most = node_.bounds().kafka.groups_max;
   if (!owned_.contains(key) && record == known_.end()) {
     if (!creates)
-      return call.what == commit ? error::illegal_generation : error::group_id_not_found;
+      return commits ? error::illegal_generation : error::group_id_not_found;
     if (std::max(known_.size(), owned_.size()) >= most + most / 2 + jobs_max)
       return error::coordinator_load_in_progress; // idle groups are giving up their records
   }
@@ -100,6 +100,25 @@ frontend::task<> group_host::serve(std::shared_ptr<group_call> call,
   then(code);
 }
 
+error group_host::admit_commit(owned_group& group, group_call& call) const {
+  const auto now = home_.now();
+  const auto& from = call.member.from;
+  const bool holds = call.what == group_call::kind::hold;
+  if (const auto code =
+          holds ? group.rules->admit_hold(from, now) : group.rules->admit_commit(from, now);
+      code != error::none)
+    return code;
+  if (!group.connections.admit(call.producer, call.connection, now))
+    return error::network_exception;
+  group.used_at = now;
+  call.fence = group.fence;
+  call.counter = holds ? ++group.holds : 0;
+  for (const auto& each : call.topics)
+    if (!group.topics.contains(each) && add_topic(group, each))
+      group.topics[each].retry_at = now + group_record_timeout; // after the commit has arrived
+  return error::none;
+}
+
 frontend::task<error> group_host::apply(group_ptr group, group_call& call) {
   using kind = group_call::kind;
   auto& rules = *group->rules;
@@ -117,14 +136,8 @@ frontend::task<error> group_host::apply(group_ptr group, group_call& call) {
   case kind::attach:
     co_return co_await attach(group, call);
   case kind::commit:
-    if (const auto code = rules.admit_commit(call.member.from, now); code != error::none)
-      co_return code;
-    group->used_at = now;
-    call.fence = group->fence;
-    for (const auto& each : call.topics)
-      if (!group->topics.contains(each) && add_topic(*group, each))
-        group->topics[each].retry_at = now + group_record_timeout; // after the commit has arrived
-    break;
+  case kind::hold:
+    co_return admit_commit(*group, call);
   case kind::raise_fence:
     group->fence_min = std::max(group->fence_min, call.fence);
     co_return co_await await_stored(group);

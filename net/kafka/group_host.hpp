@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/limit_gauge.hpp"
+#include "actors/rules/serving/connection_order.hpp"
 #include "net/frontend/loop_metadata.hpp"
 #include "net/kafka/group_calls.hpp"
 #include "net/kafka/rules/group_messages.hpp"
@@ -18,6 +19,7 @@ struct group_call {
     leave,
     attach,      ///< `topics` keep their messages; the member is removed if one of them refuses
     commit,      ///< admits one to `topics`, and tells its `fence`
+    hold,        ///< likewise within a transaction, and tells its `counter`
     raise_fence, ///< a partition has stored `fence`
     describe,    ///< tells `state`, and the subscribed `topics`
     release,     ///< positions in `topics` have been deleted
@@ -32,7 +34,10 @@ struct group_call {
   std::uint64_t fence = 0;
   member_response response{};
   group_state state{};
-  std::string user{}; ///< who asks for a removal
+  std::string user{};              ///< who asks for a removal
+  transaction_producer producer{}; ///< of a hold, like the next two
+  client_connection connection{};
+  std::uint64_t counter = 0;
 };
 
 /// Lives on the first loop. Its public functions are for any loop.
@@ -51,6 +56,7 @@ public:
   [[nodiscard]] std::vector<group_state> all_recorded() const;
   /// Whether topics may be missing because their records are being written back.
   [[nodiscard]] bool may_lack_topics() const;
+  [[nodiscard]] const broker_list& brokers() const { return brokers_; }
   [[nodiscard]] shared_surveys& surveys() { return surveys_; }
   /// A member may be waiting for the position in a partition that has lost its leader.
   void review_assignments(const std::string& id);
@@ -83,6 +89,8 @@ private:
     partition_names withheld{}; ///< from the assignments, until they have leaders
     std::shared_ptr<const log_identities> checked_logs{};
     bool must_review = false, is_reviewing = false;
+    connection_order connections{}; ///< of transactional producers
+    std::uint64_t holds = 0;
 
     [[nodiscard]] bool is_stored() const;
   };
@@ -92,6 +100,7 @@ private:
   frontend::task<> serve(std::shared_ptr<group_call> call, frontend::callback<error> then);
   [[nodiscard]] error admit(const group_call& call, group_ptr& group);
   frontend::task<error> apply(group_ptr group, group_call& call);
+  [[nodiscard]] error admit_commit(owned_group& group, group_call& call) const;
   frontend::task<error> join_or_sync(group_ptr group, group_call& call);
   [[nodiscard]] std::size_t groups_with_members() const;
   void report_full(const owned_group& group, const group_call& call);

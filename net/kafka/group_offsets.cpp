@@ -64,7 +64,14 @@ frontend::task<std::uint64_t> group_handler::ask_positions(requested_group& grou
         const message_offset offset{static_cast<std::uint64_t>(each.offset)};
         calls.push_back({topic.name,
                          static_cast<std::uint32_t>(each.partition),
-                         {what, name, offset, each.metadata, fence, {}, each.leader_epoch}});
+                         {what,
+                          name,
+                          offset,
+                          each.metadata,
+                          fence,
+                          {},
+                          each.leader_epoch,
+                          parsed_.requires_stable}});
         asked.push_back(&each);
       }
   auto results = co_await ask_partitions(client_.on(), &client_, std::move(calls));
@@ -86,7 +93,7 @@ frontend::task<std::uint64_t> group_handler::ask_positions(requested_group& grou
   co_return fence;
 }
 
-frontend::task<> group_handler::commit_offsets(requested_group& group) {
+frontend::task<bool> group_handler::admit_positions(requested_group& group, group_call& call) {
   for (auto& topic : group.topics)
     for (auto& each : topic.partitions)
       if (each.metadata.size() > commit_metadata_bytes_max)
@@ -99,11 +106,23 @@ frontend::task<> group_handler::commit_offsets(requested_group& group) {
       client_.node().log_refusal(client_.address(), why->detail);
       replace_code(topic, error::none, group_error_of(why->code));
     }
-  group_call call{.what = group_call::kind::commit, .topics = accepted_topics(group)};
+  call.topics = accepted_topics(group);
   const auto code = co_await call_as_member(call);
   if (code != error::none)
-    co_return group.fail(code);
+    group.fail(code);
+  co_return code == error::none;
+}
+
+frontend::task<> group_handler::commit_offsets(requested_group& group) {
+  group_call call{.what = group_call::kind::commit};
+  const bool is_admitted = co_await admit_positions(group, call);
+  if (!is_admitted)
+    co_return;
   co_await ask_positions(group, offset_request::kind::commit, call.fence);
+  co_await prepare_retry(group, call);
+}
+
+frontend::task<> group_handler::prepare_retry(requested_group& group, group_call& call) {
   // librdkafka repeats a commit only if all its partitions have failed.
   for (const auto retried : {error::not_coordinator, error::coordinator_load_in_progress})
     if (has_partition_with(group, retried))
@@ -195,7 +214,8 @@ frontend::task<> group_handler::fetch_offsets(requested_group& group) {
     add_all_topics(group, *known);
   }
   co_await check_partitions(group, need::kind::see_group);
-  co_await ask_positions(group, offset_request::kind::read, 0);
+  const auto fence = host_.recorded(group.id).value_or(group_state{}).fence;
+  co_await ask_positions(group, offset_request::kind::read, fence);
   if (!group.wants_all_topics && has_partition_with(group, error::coordinator_load_in_progress))
     host_.review_assignments(group.id);
   finish_fetch(group);

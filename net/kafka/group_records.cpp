@@ -174,6 +174,8 @@ void group_host::take_record(const group_ptr& group, versioned_record found) {
   if (state)
     group->fence_min = std::max(group->fence_min, state->fence);
   if (!group->rules) {
+    if (!owner.empty() && owner != node_.name())
+      group->connections.begin_term(home_.now());
     const auto& limits = node_.bounds().kafka;
     const auto seed = node_.name() + "/" + std::to_string(node_.process().value) + "/" +
                       std::to_string(home_.now().count()) + group->key;

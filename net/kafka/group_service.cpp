@@ -2,6 +2,7 @@
 #include "net/kafka/group_service.hpp"
 
 #include "net/kafka/group_handler.hpp"
+#include "net/kafka/transaction_calls.hpp"
 
 namespace waybill::kafka {
 
@@ -27,7 +28,7 @@ frontend::task<response> group_handler::respond(api key) {
   auto& groups = parsed_.groups;
   switch (key) {
   case api::find_coordinator:
-    find_coordinators();
+    co_await find_coordinators();
     break;
   case api::join_group:
   case api::sync_group:
@@ -40,6 +41,11 @@ frontend::task<response> group_handler::respond(api key) {
   case api::offset_commit:
     co_await commit_offsets(groups.front());
     write_offset_commit(out_, groups.front());
+    break;
+  case api::txn_offset_commit:
+    co_await hold_offsets(groups.front());
+    if (groups.front().code != error::network_exception)
+      write_txn_offset_commit(out_, groups.front());
     break;
   case api::offset_fetch:
     for (auto& each : groups)
@@ -99,22 +105,23 @@ frontend::task<bool> group_handler::is_granted(need what) {
   co_return holds();
 }
 
-void group_handler::find_coordinators() {
+frontend::task<> group_handler::find_coordinators() {
   std::vector<found_coordinator> all;
   for (const auto& each : parsed_.groups) {
     auto& found = all.emplace_back(found_coordinator{each.id});
-    if (parsed_.key_type == 1) { // clients retry most other errors until they time out
-      found.outcome = {error::transactional_id_authorization_failed,
-                       "Waybill does not support Kafka's transactions: remove transactional.id"};
+    if (parsed_.key_type == 1) {
+      auto lookup = find_home(client_, host_.brokers(), each.id);
+      found = co_await lookup;
     } else if (parsed_.key_type != 0) {
-      found.outcome = {error::invalid_request, "only consumer groups have coordinators"};
+      found.outcome = {error::invalid_request,
+                       "only consumer groups and transactions have coordinators"};
     } else if (const auto node = host_.coordinator_of(each.id)) {
       found.node = *node;
-      if (node->host.empty())
-        found.node.host = asked_.dialled_host;
     } else {
       found.outcome = {error::coordinator_not_available, "the node is starting; try again"};
     }
+    if (found.outcome.is_ok() && found.node.host.empty())
+      found.node.host = asked_.dialled_host;
   }
   write_find_coordinator(out_, all);
 }

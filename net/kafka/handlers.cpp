@@ -1,6 +1,7 @@
 // From an API key to its handler.
 #include "net/kafka/handlers.hpp"
 
+#include "actors/rules/serving/connection_order.hpp"
 #include "net/kafka/rules/apis.hpp"
 
 namespace waybill::kafka {
@@ -21,6 +22,16 @@ frontend::task<> handler_of(exchange& call) {
     return handle_delete_records(call);
   case api::init_producer_id:
     return handle_init_producer_id(call);
+  case api::add_partitions_to_txn:
+    return handle_add_partitions(call);
+  case api::add_offsets_to_txn:
+    return handle_add_offsets(call);
+  case api::end_txn:
+    return handle_end_transaction(call);
+  case api::list_transactions:
+    return handle_list_transactions(call);
+  case api::describe_transactions:
+    return handle_describe_transactions(call);
   case api::metadata:
     return handle_metadata(call);
   case api::describe_cluster:
@@ -63,6 +74,8 @@ frontend::task<bool> handle_request(exchange& call) {
   } else {
     auto of_group = call.gateway.groups.handle(call.asked);
     answer = co_await of_group;
+    if (answer && answer->empty())
+      call.unanswerable = outdated_connection;
   }
   if (!answer)
     co_return false;
@@ -84,6 +97,20 @@ frontend::task<> refresh_grants(frontend::client_context& client, std::vector<ne
   const frontend::pending<bool> checked{client.on()};
   client.authorize(std::move(needs), [checked](const result<void>&) { checked.give(true); });
   co_await checked;
+}
+
+frontend::task<> refuse_topics_without(need::kind what, frontend::client_context& client,
+                                       log_topics& topics) {
+  std::vector<need> needs;
+  for (const auto& each : topics)
+    if (is_valid_name(each.name))
+      needs.push_back({what, std::string{each.name}});
+  if (client.may(needs))
+    co_return;
+  co_await refresh_grants(client, needs);
+  for (auto& each : topics)
+    if (is_valid_name(each.name) && !client.may(need{what, std::string{each.name}}))
+      each.fail(error::topic_authorization_failed);
 }
 
 void call_batch::enqueue(model::any_request call, model::answer_handler then) {

@@ -4,6 +4,7 @@
 
 #include "net/kafka/broker_registry.hpp"
 #include "net/kafka/group_service.hpp"
+#include "net/kafka/rules/log_messages.hpp"
 
 namespace waybill::kafka {
 
@@ -14,6 +15,7 @@ struct gateway_state {
   const gateway_options options;
   broker_registry brokers;
   group_service groups;
+  std::atomic<std::uint64_t> last_connection{0};
 };
 
 struct response_body {
@@ -44,7 +46,13 @@ frontend::task<> handle_fetch(exchange& call);
 frontend::task<> handle_list_offsets(exchange& call);
 frontend::task<> handle_epoch_ends(exchange& call);
 frontend::task<> handle_delete_records(exchange& call);
+
 frontend::task<> handle_init_producer_id(exchange& call);
+frontend::task<> handle_add_partitions(exchange& call);
+frontend::task<> handle_add_offsets(exchange& call);
+frontend::task<> handle_end_transaction(exchange& call);
+frontend::task<> handle_list_transactions(exchange& call);
+frontend::task<> handle_describe_transactions(exchange& call);
 frontend::task<> handle_metadata(exchange& call);
 frontend::task<> handle_describe_cluster(exchange& call);
 frontend::task<> handle_create_topics(exchange& call);
@@ -62,6 +70,9 @@ frontend::task<> handle_change_acls(exchange& call);
 frontend::task<> await_registration(exchange& call);
 /// Afterwards `client_context::may` is up to date for these, and a refusal is logged.
 frontend::task<> refresh_grants(frontend::client_context& client, std::vector<need> needs);
+/// A call is refused as a whole, and a response has an error for each topic.
+frontend::task<> refuse_topics_without(need::kind what, frontend::client_context& client,
+                                       log_topics& topics);
 
 /// Administrative calls, of which a limited number are under way at a time.
 class call_batch {

@@ -1,4 +1,4 @@
-// Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords and InitProducerId.
+// Fetch, ListOffsets, OffsetForLeaderEpoch and DeleteRecords.
 #include "actors/figures/kafka_metrics.hpp"
 #include "net/kafka/handlers.hpp"
 #include "net/kafka/rules/log_messages.hpp"
@@ -7,21 +7,6 @@
 namespace waybill::kafka {
 
 namespace {
-
-/// A call is refused as a whole, and a response has an error for each topic.
-frontend::task<> refuse_topics_without(need::kind what, frontend::client_context& client,
-                                       log_topics& topics) {
-  std::vector<need> needs;
-  for (const auto& each : topics)
-    if (is_valid_name(each.name))
-      needs.push_back({what, std::string{each.name}});
-  if (client.may(needs))
-    co_return;
-  co_await refresh_grants(client, needs);
-  for (auto& each : topics)
-    if (is_valid_name(each.name) && !client.may(need{what, std::string{each.name}}))
-      each.fail(error::topic_authorization_failed);
-}
 
 frontend::task<> name_fetched_topics(exchange& call, log_topics& topics) {
   auto& names = call.fetched_topics;
@@ -85,16 +70,16 @@ void take_fetched(exchange& call, fetched_partition fetched, log_partition& into
   call.client.node().kafka().fetched += fetched.records;
 }
 
-offset_query offset_query_of(std::int64_t timestamp) {
-  switch (timestamp) {
-  case -1:
-    return {offset_query::kind::latest};
+offset_query offset_query_of(const log_partition& asked) {
+  switch (asked.position) {
+  case -1: // Streams and Connect restore their state up to there
+    return {.what = offset_query::kind::latest, .includes_parts = asked.reads_uncommitted};
   case -2:
     return {offset_query::kind::earliest};
   case -3:
     return {offset_query::kind::highest_time};
   default:
-    return {offset_query::kind::time, timestamp};
+    return {offset_query::kind::time, asked.position};
   }
 }
 
@@ -112,22 +97,22 @@ auto offset_receiver(log_partition& into) {
   };
 }
 
-offset_query epoch_query_of(std::int64_t leader_epoch) {
+offset_query epoch_query_of(const log_partition& asked) {
   return {.what = offset_query::kind::epoch_end,
-          .leader_epoch = static_cast<std::int32_t>(leader_epoch)};
+          .leader_epoch = static_cast<std::int32_t>(asked.position)};
 }
 
 /// Any grant on the topic suffices, so that a lag monitor needs no access to the records.
 frontend::task<> find_offsets(frontend::client_context& client, log_topics& topics,
-                              offset_query (*query_of)(std::int64_t)) {
+                              offset_query (*query_of)(const log_partition&)) {
   co_await refuse_topics_without(need::kind::know, client, topics);
   call_batch calls{client};
   for (auto& topic : topics)
     for (auto& each : topic.partitions)
       if (each.outcome.is_ok())
         calls.add(model::find_offset_request{std::string{topic.name},
-                                             static_cast<std::uint32_t>(each.index),
-                                             query_of(each.position), each.current_epoch},
+                                             static_cast<std::uint32_t>(each.index), query_of(each),
+                                             each.current_epoch},
                   offset_receiver(each));
   co_await calls.run();
 }
@@ -215,22 +200,6 @@ frontend::task<> handle_delete_records(exchange& call) {
     }
   co_await calls.run();
   write_delete_records(call.out, topics);
-}
-
-frontend::task<> handle_init_producer_id(exchange& call) {
-  const bool is_transactional = !read_init_producer_id(call.in).empty();
-  if (!call.in.good())
-    co_return;
-  if (is_transactional) { // clients retry any other error until they time out
-    call.client.node().log_refusal(
-        call.client.address(), "Kafka's transactions are not supported: unset transactional.id");
-    write_init_producer_id(call.out, error::transactional_id_authorization_failed, -1);
-    co_return;
-  }
-  co_await await_registration(call);
-  const auto id = call.gateway.brokers.take_producer_id();
-  write_init_producer_id(call.out, id ? error::none : error::coordinator_load_in_progress,
-                         id.value_or(-1));
 }
 
 } // namespace waybill::kafka

@@ -40,6 +40,8 @@ void produce_handler::handle(const std::shared_ptr<pending_produce>& produce) {
   for (auto& topic : produce->message.topics) {
     auto found = topics_.end();
     for (auto& each : topic.partitions) {
+      if (is_retried(each.outcome.code)) // it could not join its transaction
+        gaps_expected_until_ = client_.on().now() + gaps_expected_for;
       if (!each.outcome.is_ok())
         continue;
       if (found == topics_.end())

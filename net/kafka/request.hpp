@@ -1,6 +1,7 @@
 // What the handlers of Kafka's APIs get: a request, and the cluster's brokers.
 #pragma once
 
+#include "actors/rules/serving/transaction_requests.hpp"
 #include "net/frontend/client_context.hpp"
 #include "storage/kafka/broker_table.hpp"
 #include "storage/kafka/wire.hpp"
@@ -14,9 +15,11 @@ struct request {
   std::string client_id{};
   shared_bytes body{};        ///< after the header
   std::string dialled_host{}; ///< for a broker without a host
+  client_connection connection{};
 };
 
-/// The body of the response, after its header; none: the request is malformed.
+/// The body of the response, after its header; none: the request is malformed. Empty: its
+/// connection is outdated, as `connection_order` says.
 using response = std::optional<std::string>;
 
 using log_identities = std::map<std::string, std::uint64_t>;

@@ -63,25 +63,28 @@ result<batch_header> read_batch_header(std::string_view batch) {
   if (field::crc.read(batch) != crc32c(batch.substr(field::crc.end)))
     return failure{ec::damaged, "the record batch does not match its CRC: send it again"};
   const auto attributes = field::attributes.read(batch);
-  if ((attributes & (transactional_bit | control_bit)) != 0)
-    return bad_header("belongs to a transaction, which is not supported: unset transactional.id");
+  if ((attributes & control_bit) != 0)
+    return bad_header("is a control batch, which only brokers write");
   if ((attributes & codec_bits) >= codec_names.size())
     return bad_header("has an unknown compression: use gzip, snappy, lz4 or zstd");
-  const batch_header header{field::first_offset.read(batch),
-                            static_cast<codec>(attributes & codec_bits),
-                            static_cast<std::uint32_t>(field::last_offset_delta.read(batch)),
-                            static_cast<std::int64_t>(field::first_timestamp.read(batch)),
-                            static_cast<std::int64_t>(field::highest_timestamp.read(batch)),
-                            static_cast<std::int64_t>(field::producer_id.read(batch)),
-                            static_cast<std::int16_t>(field::producer_epoch.read(batch)),
-                            static_cast<std::int32_t>(field::first_sequence.read(batch)),
-                            static_cast<std::uint32_t>(field::records.read(batch))};
+  batch_header header{field::first_offset.read(batch),
+                      static_cast<codec>(attributes & codec_bits),
+                      static_cast<std::uint32_t>(field::last_offset_delta.read(batch)),
+                      static_cast<std::int64_t>(field::first_timestamp.read(batch)),
+                      static_cast<std::int64_t>(field::highest_timestamp.read(batch)),
+                      static_cast<std::int64_t>(field::producer_id.read(batch)),
+                      static_cast<std::int16_t>(field::producer_epoch.read(batch)),
+                      static_cast<std::int32_t>(field::first_sequence.read(batch)),
+                      static_cast<std::uint32_t>(field::records.read(batch))};
   if (static_cast<std::int32_t>(header.records) <= 0)
     return bad_header("holds no record: send at least one");
   if (header.last_offset_delta != header.records - 1)
     return bad_header("has a last offset delta that does not match its number of records");
   if (header.producer_id >= 0 && (header.producer_epoch < 0 || header.first_sequence < 0))
     return bad_header("has a producer id, but a negative epoch or sequence");
+  header.is_transactional = (attributes & transactional_bit) != 0;
+  if (header.is_transactional && header.producer_id < 0)
+    return bad_header("belongs to a transaction, but has no producer id");
   return header;
 }
 

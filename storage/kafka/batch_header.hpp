@@ -19,6 +19,7 @@ struct batch_header {
   // A producer's are ignored or refused.
   std::int32_t leader_epoch = -1;
   bool is_append_time = false, is_control = false;
+  bool is_transactional = false; ///< of a producer's batch
 };
 
 /// Of a batch that a producer has sent. Checks its size and CRC. @errors as `convert`

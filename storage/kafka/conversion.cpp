@@ -238,6 +238,7 @@ result<converted_batch> convert_plain(std::string_view records, const batch_head
     converted.content =
         hash_of({reinterpret_cast<const char*>(hashes.data()), std::span{hashes}.size_bytes()});
     converted.producer_id = header.producer_id;
+    converted.is_transactional = header.is_transactional;
     converted.producer_epoch = static_cast<std::uint16_t>(header.producer_epoch);
     converted.first_sequence = static_cast<std::uint32_t>(header.first_sequence);
   }

@@ -25,6 +25,7 @@ struct converted_batch {
   /// Of keys, values and headers, if the producer is idempotent. A repeated batch has the same one,
   /// whatever its timestamps and codec.
   hash128 content{};
+  bool is_transactional = false;
 };
 
 /// Whether conversion may take much longer than the size of these bytes suggests.
@@ -33,7 +34,7 @@ struct converted_batch {
 [[nodiscard]] bool has_producer_id(std::string_view record_batch);
 
 /// @param record_batch exactly one @param append_time replaces the records' timestamps; 0: none
-/// @errors `damaged`: a wrong CRC; `malformed_batch`, also for a control or transactional batch;
+/// @errors `damaged`: a wrong CRC; `malformed_batch`, also for a control batch;
 /// `version_unsupported`: another magic; `message_too_large`, `batch_too_large`
 [[nodiscard]] result<converted_batch> convert(std::string_view record_batch,
                                               const conversion_limits& limits,

@@ -417,7 +417,7 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   put_list([&](unsigned n) { return out.initSequences(n); }, s.sequences);
   out.setForgottenIdsEnd(s.forgotten_ids_end);
   out.setDroppedBelow(s.dropped_below.value);
-  if (s.transactions.counts.prepared.count > 0)
+  if (s.transactions != transactions_snapshot{})
     put(out.initTransactions(), s.transactions);
   if (s.trash != trash_snapshot{})
     put(out.initTrash(), s.trash);

@@ -35,6 +35,10 @@ void put(format::Transactions::Builder out, const transactions_snapshot& from) {
   put_tally(out.initCommitted(), from.counts.committed);
   put_tally(out.initRolledBack(), from.counts.rolled_back);
   put_tally(out.initExpired(), from.counts.expired);
+  if (from.parts != parts_snapshot{})
+    put(out.initParts(), from.parts);
+  if (from.home != home_snapshot{})
+    put(out.initHome(), from.home);
 }
 
 transactions_snapshot take(format::Transactions::Reader in) {
@@ -43,7 +47,9 @@ transactions_snapshot take(format::Transactions::Reader in) {
                              .counts = {.prepared = take_tally(in.getPrepared()),
                                         .committed = take_tally(in.getCommitted()),
                                         .rolled_back = take_tally(in.getRolledBack()),
-                                        .expired = take_tally(in.getExpired())}};
+                                        .expired = take_tally(in.getExpired())},
+                             .parts = take(in.getParts()),
+                             .home = take(in.getHome())};
   for (const auto each : in.getUndecided()) {
     const message_offset offset{each.getOffset()};
     if (!into.undecided.empty() && into.undecided.rbegin()->first >= offset)
@@ -66,6 +72,7 @@ std::string encode(const decision_record& r) {
   detail::put_ranges(out.initCommitted(static_cast<unsigned>(r.committed.size())), r.committed);
   detail::put_ranges(out.initRolledBack(static_cast<unsigned>(r.rolled_back.size())),
                      r.rolled_back);
+  detail::put_steps(out, r.steps);
   return detail::flatten(builder);
 }
 
@@ -73,7 +80,7 @@ result<decision_record> decode_decision_record(std::string_view bytes) {
   const auto read = [](detail::flat_message& message) -> result<decision_record> {
     const auto in = message.root<format::DecisionRecord>();
     return decision_record{detail::take_ranges(in.getCommitted()),
-                           detail::take_ranges(in.getRolledBack())};
+                           detail::take_ranges(in.getRolledBack()), detail::take_steps(in)};
   };
   return detail::read_flat<decision_record>(bytes, ec::damaged, "the decision record", read);
 }

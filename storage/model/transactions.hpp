@@ -2,6 +2,7 @@
 #pragma once
 
 #include "storage/model/tally.hpp"
+#include "storage/model/transaction_records.hpp"
 #include "storage/model/types.hpp"
 
 #include <cstdint>
@@ -24,6 +25,7 @@ using undecided_messages = std::map<message_offset, undecided_message>;
 struct decision_record {
   std::vector<offset_range> committed{};
   std::vector<offset_range> rolled_back{};
+  std::vector<transaction_step> steps{}; ///< apply afterwards, in this order
   friend bool operator==(const decision_record&, const decision_record&) = default;
 };
 
@@ -41,6 +43,8 @@ struct transactions_snapshot {
   std::vector<offset_range> rolled_back{}; ///< expired messages too; ascending
   message_offset known_from{};             ///< earlier rollbacks may be forgotten
   transaction_counts counts{};
+  parts_snapshot parts{}; ///< their messages are undecided too
+  home_snapshot home{};
   friend bool operator==(const transactions_snapshot&, const transactions_snapshot&) = default;
 };
 

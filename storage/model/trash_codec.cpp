@@ -3,6 +3,7 @@
 
 #include "storage/model/policy_codec.hpp"
 #include "storage/model/records_codec.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
 #include <array>
@@ -175,6 +176,8 @@ stored_dead_letters(const partition_snapshot& state) {
 
 bool needs_format_4(const partition_snapshot& state) {
   return state.trash != trash_snapshot{} || !state.unclaimed.empty() || !state.unkept.empty() ||
+         state.transactions.parts != parts_snapshot{} ||
+         state.transactions.home != home_snapshot{} ||
          std::ranges::any_of(state.groups,
                              [](const auto& each) { return each.policy.has_strict_filter; });
 }
@@ -196,6 +199,14 @@ bool needs_format_4(const entry& e) {
     const auto record = decode_group_record(e.body.view());
     return discards(record) ||
            (record && (record->action > group_action::commit || record->policy.has_strict_filter));
+  }
+  case entry_kind::prepared: {
+    const auto body = decode_publish_body(e.body.view());
+    return body && is_part_producer(body->producer);
+  }
+  case entry_kind::decision: {
+    const auto record = decode_decision_record(e.body.view());
+    return record && !record->steps.empty();
   }
   default:
     return false;

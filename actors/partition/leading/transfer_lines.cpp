@@ -44,6 +44,12 @@ void transfer_lines::open(const std::string& topic, partition_id target,
   });
 }
 
+void transfer_lines::call(partition_id to, const transaction_request& request,
+                          host_answer<transaction_response> then) {
+  constexpr milliseconds peer_timeout{4'000}; // a leader whose node is gone never answers
+  peers_.call(scope_.self, to, request, peer_timeout, scope_.gate(std::move(then)));
+}
+
 void transfer_lines::begin_courier(courier_order order) {
   const auto [courier, is_new] = couriers_.try_emplace(order.begun);
   WAYBILL_ASSERT(is_new); // a transfer has one courier

@@ -375,6 +375,10 @@ void topic_desk::remove(const std::string& name, answer_to<void> answer) {
   if (found == all_.topics.all().end() ||
       (found->second.record.deleted && !removers_.contains(name)))
     return answer(all_.topics.unknown(name));
+  if (name == transactions_topic && all_.scope.node->has_version(cluster_version_0_3))
+    return answer(failure{ec::bad_argument,
+                          "the topic \"" + name +
+                              "\" records the outcomes of transactions, and cannot be deleted"});
   auto& t = found->second;
   if (t.partitions.empty())
     return answer(failure{ec::overloaded, "the topic is being changed; try again"});

@@ -93,6 +93,11 @@ void deliveries::impl::committed(offset_range messages) {
     each.leading.committed(each.state, messages, applied_at);
 }
 
+void deliveries::impl::released(const group& g, const std::vector<offset_range>& messages) {
+  for (const auto& range : messages)
+    of(g).released(g, gathered, range, applied_at);
+}
+
 void deliveries::impl::passed(const group& g, message_offset end) {
   gathered.forget_below(g.name(), end);
   of(g).settled({message_offset{}, end});
@@ -187,6 +192,16 @@ settling deliveries::ack(consumer_id who, std::span<const offset_range> ranges) 
   auto* const member = impl_->of(who);
   return member ? member->leading.ack(member->state, impl_->gathered, who, ranges)
                 : all_lost(ranges);
+}
+
+settling deliveries::hold(consumer_id who, std::span<const offset_range> ranges) {
+  return impl_->consumers.at(who)->leading.hold(who, ranges);
+}
+
+bool deliveries::has_holds(std::string_view group) const {
+  const auto member = impl_->peek(group);
+  return (member && member->leading.has_holds()) ||
+         impl_->state.transactions.parts().has_holds(group);
 }
 
 settling deliveries::nack(consumer_id who, message_offset offset, std::optional<milliseconds> delay,

@@ -76,6 +76,11 @@ public:
 
   // ---- Settling
   [[nodiscard]] settling ack(consumer_id who, std::span<const offset_range> ranges);
+  /// Ends the leases for a transaction. The caller appends the hold of those that were not lost.
+  /// @pre the consumer has joined, and `may_propose`
+  [[nodiscard]] settling hold(consumer_id who, std::span<const offset_range> ranges);
+  /// Whether a transaction holds acks or a position of the group.
+  [[nodiscard]] bool has_holds(std::string_view group) const;
   /// @param delay none: by the group's policy @param reason cut to `reason_bytes_max`, marked by
   /// '…'
   [[nodiscard]] settling nack(consumer_id who, message_offset offset,

@@ -65,6 +65,7 @@ struct deliveries::impl final : groups_listener {
   void removed(const group& g) override;
   void policy_changed(const group& g) override { of(g).policy_changed(g, state.next); }
   void committed(offset_range messages) override;
+  void released(const group& g, const std::vector<offset_range>& messages) override;
   void timed_arrived(message_offset offset) override;
   void expiries_arrived() override;
   void settled(const group& g, offset_range messages) override { of(g).settled(messages); }

@@ -81,6 +81,9 @@ public:
   // ---- settling
   [[nodiscard]] settling ack(const group& g, gathering& out, consumer_id who,
                              std::span<const offset_range> ranges);
+  /// Ends the leases for a transaction. The caller appends the hold of those that were not lost.
+  [[nodiscard]] settling hold(consumer_id who, std::span<const offset_range> ranges);
+  [[nodiscard]] bool has_holds() const noexcept { return !in_transaction_.empty(); }
   [[nodiscard]] settling nack(const group& g, gathering& out, consumer_id who,
                               message_offset offset, std::optional<milliseconds> delay,
                               std::string reason, const moment& now, double random,
@@ -122,6 +125,8 @@ public:
   void policy_changed(const group& g, message_offset next);
   /// These prepared messages are committed.
   void committed(const group& g, offset_range range, const moment& now);
+  /// As in `groups_listener`.
+  void released(const group& g, gathering& out, offset_range range, const moment& now);
 
   // ---- the filter
   struct examination {
@@ -287,6 +292,7 @@ private:
   void begin_attempt(const group& g, gathering& out, message_offset offset, consumer_id who);
   [[nodiscard]] bool has(consumer_id who, message_offset offset) const;
   void place(const group& g, message_offset offset, const moment& now);
+  void place_passed(const group& g, offset_range range, const moment& now);
   bool forget_waiting(message_offset offset);
   void end_leases(const group& g, gathering& out, const moment& now, spread& random);
   void watch_expiry(message_offset offset, const message_times& times, const moment& now);
@@ -429,6 +435,9 @@ private:
   /// The attempt is proposed, and then (`reserved_`) recorded; meant for a consumer; none: it left.
   std::map<message_offset, std::optional<consumer_id>> starting_;
   std::map<message_offset, consumer_id> reserved_;
+
+  /// Of `settling_`: their acks are held. Under a new leader they may lie beyond the cursor.
+  offset_set in_transaction_;
 
   offset_set overflowed_;        ///< of `expired_`: beyond the length limit
   message_offset expiry_cursor_; ///< earlier messages of expiry runs are settled or overdue

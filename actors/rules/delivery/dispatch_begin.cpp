@@ -17,6 +17,7 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
     inherited_length_max_ = g.policy().max_length.value_or(UINT64_MAX);
     inherited_bytes_max_ = g.policy().max_bytes.value_or(UINT64_MAX);
   }
+  in_transaction_ = settling_ = transactions_->parts().held_in(g.name());
   restart_filter(g, message_offset{});
   restart_ranking(g);
   if (priorities_ > 0) { // `rank` comes first in a turn, so it needs another one
@@ -24,6 +25,8 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
     is_filter_due_ = true;
   }
   for (const auto& [offset, state] : g.attempts()) {
+    if (in_transaction_.contains(offset))
+      continue;
     if (state.started > state.failed)
       fail_recorded(g, out, offset, state, now, random);
     else if (is_last_attempt(g.policy(), state.failed))

@@ -167,8 +167,8 @@ offset_range dispatch::next_fresh(const group& g, message_offset limit) {
     if (candidate >= limit)
       return {limit, limit};
     cursor_ = candidate;
-    if (undecided().contains(cursor_)) {
-      cursor_ = undecided().first_outside(cursor_);
+    if (undecided().contains(cursor_) || in_transaction_.contains(cursor_)) {
+      cursor_ = in_transaction_.first_outside(undecided().first_outside(cursor_));
       continue;
     }
     const auto failed = g.attempts().lower_bound(cursor_);
@@ -182,7 +182,8 @@ offset_range dispatch::next_fresh(const group& g, message_offset limit) {
       cursor_ = after(cursor_);
       continue;
     }
-    for (const auto* const passed : {&g.settled(), &undecided(), &std::as_const(rejected_)})
+    for (const auto* const passed :
+         {&g.settled(), &undecided(), &std::as_const(rejected_), &std::as_const(in_transaction_)})
       end = std::min(end, passed->first_inside(cursor_).value_or(end));
     return {cursor_, end};
   }

@@ -122,8 +122,9 @@ message_offset dispatch::examine_range(const group& g, gathering& out, const exa
     const auto redrive = std::ranges::upper_bound(
         with.addressed, offset, {}, [](const addressed_range& each) { return each.offsets.end; });
     const bool is_redriven = redrive != with.addressed.end() && redrive->offsets.first <= offset;
-    verdict = is_redriven || g.attempts().contains(offset) ? filter_verdict{}
-                                                           : with.look(g.name(), filter_, offset);
+    const bool was_delivered = g.attempts().contains(offset) || in_transaction_.contains(offset);
+    verdict =
+        is_redriven || was_delivered ? filter_verdict{} : with.look(g.name(), filter_, offset);
     if (!verdict || verdict->outcome != filter_outcome::filtered)
       break;
   }
@@ -176,24 +177,6 @@ message_offset dispatch::first_open(const group& g, message_offset from) const {
   while (rejected_.contains(from))
     from = g.settled().first_outside(rejected_.first_outside(from));
   return from;
-}
-
-// ---- decisions ----------------------------------------------------------------------------------
-
-void dispatch::committed(const group& g, offset_range range, const moment& now) {
-  if (!begun_)
-    return;
-  for (const auto& open : g.settled().outside(range)) {
-    list_unexamined(open);
-    const offset_range passed{open.first, std::min(open.end, cursor_)};
-    if (!ordered_) {
-      come_.add(passed);
-      continue;
-    }
-    for (auto offset = passed.first; offset < passed.end; offset = after(offset))
-      if (!come_.contains(offset) && !promoted_.contains(offset))
-        place(g, offset, now);
-  }
 }
 
 } // namespace waybill

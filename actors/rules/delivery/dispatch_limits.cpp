@@ -88,7 +88,8 @@ void dispatch::expire_in_order(const group& g, const expiry_runs& runs, const mo
          at != reserved_.end() && at->first < range.end;)
       expire(g, (at++)->first);
     for (const auto& each : waiting_in(g, range).ranges())
-      withdraw(g, each);
+      for (const auto& decided : undecided().outside(each))
+        withdraw(g, decided);
   }
 }
 

@@ -103,6 +103,12 @@ struct groups_state::content {
   void forget_times(offset_range settled);
   void revive_times(offset_range needed);
 
+  // ---- groups_transactions.cpp
+
+  /// @returns whether the step has taken effect
+  bool apply(const transaction_step& step, const entry& e, groups_listener* listener);
+  [[nodiscard]] bool may_hold(const transaction_step& step);
+
   // ---- groups_discards.cpp
   /// The only way in which unacknowledged messages are released. They go to the trash if the terms
   /// say so. @param g null: no group has them

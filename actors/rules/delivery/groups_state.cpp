@@ -2,6 +2,7 @@
 #include "actors/rules/delivery/groups_content.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -80,8 +81,8 @@ void groups_state::content::prune() {
 void groups_state::content::prune_rollbacks() {
   if (transactions.rolled_back().range_count() <= transaction_table::rollbacks_remembered)
     return;
-  auto needed_from = kept_from.value_or(next);
-  if (!transactions.undecided().empty())
+  auto needed_from = std::min(kept_from.value_or(next), transactions.retention_end());
+  if (!transactions.undecided_offsets().empty())
     needed_from = std::min(needed_from, transactions.undecided_offsets().first());
   for (const auto& [name, each] : groups)
     needed_from = std::min(needed_from, each.first_needed());
@@ -155,29 +156,6 @@ void groups_state::apply_messages(offset_range messages, const std::optional<std
   }
 }
 
-void groups_state::apply_prepared(message_offset first, std::vector<transaction_name> names,
-                                  const undecided_message& of_entry) {
-  WAYBILL_ASSERT(first.value + names.size() == content_->next.value);
-  content_->transactions.prepare(first, std::move(names), of_entry);
-}
-
-decision_record groups_state::apply(const decision_record& r, groups_listener* listener) {
-  auto done = content_->transactions.decide(r);
-  content_->lowest_needed.reset();
-  for (const auto& range : done.rolled_back)
-    for (auto& [name, each] : content_->groups) {
-      each.roll_back(range);
-      if (listener)
-        listener->settled(each, range);
-    }
-  content_->forget_rolled_back(done.rolled_back);
-  if (listener)
-    for (const auto& range : done.committed)
-      listener->committed(range);
-  content_->prune();
-  return done;
-}
-
 void groups_state::content::create(const group_record& r, groups_listener* listener) {
   const bool keeps_backlog =
       r.discard.cause != discard_cause::none || r.action == group_action::restore;
@@ -218,6 +196,7 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
     discard(&gone, {cause, r.discard, all, dead_letters});
   if (listener)
     listener->removed(g);
+  transactions.parts().forget_group(g.name());
   erase(g);
   if (is_last) {
     unclaimed = {};
@@ -269,7 +248,8 @@ void groups_state::content::commit(group& g, const group_record& r, groups_liste
     return;
   const auto floor = g.floor();
   const bool goes_back = r.start < std::min(g.has_started() ? *g.position().offset : floor, next);
-  g.set_position({r.start, r.metadata, r.fence, r.leader_epoch});
+  const auto fence = r.fence == fence_of_transaction ? g.position().fence : r.fence;
+  g.set_position({r.start, r.metadata, fence, r.leader_epoch});
   if (!r.unfetched.empty())
     discard(&g, {r.discard.cause, r.discard, r.unfetched});
   for (const auto& each : r.purged) {

@@ -35,6 +35,8 @@ public:
   virtual void expiries_arrived() {}
   /// Prepared messages are committed. A rollback is told as `settled`, for each group.
   virtual void committed(offset_range messages) = 0;
+  /// No transaction holds these any more. Those that are not settled have failed.
+  virtual void released(const group& /*g*/, const std::vector<offset_range>& /*messages*/) {}
   virtual void settled(const group& g, offset_range messages) = 0;
   virtual void started(const group& g, message_offset offset) = 0;
   virtual void failed(const group& g, message_offset offset) = 0;
@@ -71,8 +73,14 @@ public:
   /// @param of_entry the user, entry and time that they share; its name is not read
   void apply_prepared(message_offset first, std::vector<transaction_name> names,
                       const undecided_message& of_entry);
-  /// @returns the part of the record that took effect: the first decision wins
+  /// Right after the anchor's `apply_prepared`.
+  void apply_anchor(const entry& e);
+  /// As `apply_prepared`, for a batch that belongs to a part.
+  void apply_part(const publish_body& body, const entry& e, groups_listener* listener);
+  /// Without the record's steps. @returns what took effect: the first decision wins
   decision_record apply(const decision_record& r, groups_listener* listener);
+  /// Likewise, with the steps.
+  decision_record apply(const decision_record& r, const entry& e, groups_listener* listener);
   void apply(const group_record& r, groups_listener* listener);
   /// @returns the new dead letters, by group; a message that was settled already makes none
   std::vector<std::pair<std::string, message_offset>> apply(const delivery_record& r,

@@ -121,7 +121,7 @@ bool groups_state::is_closed() const { return content_->is_closed; }
 bool groups_state::is_empty() const {
   if (content_->groups.empty())
     return needed().empty();
-  if (!transactions().undecided().empty() || !content_->unclaimed.empty())
+  if (!transactions().undecided_offsets().empty() || !content_->unclaimed.empty())
     return false;
   return std::ranges::all_of(content_->groups, [this](const auto& each) {
     return each.second.unsettled(content_->next) == 0;

@@ -17,7 +17,7 @@ message_offset first_unread(const groups_state& state) {
       all.lowest_needed =
           std::min(all.lowest_needed.value_or(each.first_needed()), each.first_needed());
   first = std::min(first, all.lowest_needed.value_or(first));
-  if (!all.transactions.undecided().empty())
+  if (!all.transactions.undecided_offsets().empty())
     first = std::min(first, all.transactions.undecided_offsets().first());
   if (!all.unclaimed.empty())
     first = std::min(first, all.unclaimed.first());

@@ -17,21 +17,8 @@ constexpr std::uint64_t short_under_way_max = 256;
 /// Up to this, one delay is as good as another.
 constexpr milliseconds brief_delay{60'000};
 
-/// At least the bytes that the message takes in a batch.
-std::uint64_t weight_of(const message_view& message) {
-  constexpr std::uint64_t of_message = 160, of_header = 40;
-  auto bytes = of_message + message.key.size() + message.body.size();
-  for (const auto& [name, value] : message.headers)
-    bytes += of_header + name.size() + value.size();
-  return bytes;
-}
-
 bool belong_together(const lane_message& first, const lane_message& second) {
   return first.transaction != 0 && first.transaction == second.transaction;
-}
-
-bool is_timed(const lane_message& what) {
-  return what.spans.delay.count() > 0 || what.spans.time_to_live.count() > 0;
 }
 
 /// Neither keeps the other on the disk for much longer than that one waits itself.
@@ -74,6 +61,18 @@ bool is_unknowable(ec code) { return code == ec::number_reused || code == ec::to
 
 } // namespace
 
+std::uint64_t weight_in_batch(const message_view& message) {
+  constexpr std::uint64_t of_message = 160, of_header = 40;
+  auto bytes = of_message + message.key.size() + message.body.size();
+  for (const auto& [name, value] : message.headers)
+    bytes += of_header + name.size() + value.size();
+  return bytes;
+}
+
+bool is_timed(const lane_message& what) {
+  return what.spans.delay.count() > 0 || what.spans.time_to_live.count() > 0;
+}
+
 bool is_timed_limit(const failure& why) {
   return why.code == ec::overloaded && why.remedy == failure_remedy::split;
 }
@@ -107,7 +106,7 @@ publish_lane::batch publish_lane::cut_waiting() {
   std::uint64_t bytes = 0, timed = 0;
   while (!waiting_.empty() && made.messages.size() < bounds_.batch_messages_max) {
     auto& each = waiting_.front();
-    bytes += weight_of(each.content);
+    bytes += weight_in_batch(each.content);
     timed += is_timed(each) ? 1 : 0;
     if (!made.messages.empty() && bytes > bounds_.batch_bytes_max)
       break;
@@ -148,7 +147,7 @@ std::optional<publish_lane::sending> publish_lane::next(const room_check& has_ro
   }
   if (found->weight == 0)
     for (const auto& each : found->messages)
-      found->weight += weight_of(each.content);
+      found->weight += weight_in_batch(each.content);
   if (found->bytes.size() == 0) {
     if (has_room && !has_room(serialised_bytes() + found->weight))
       return std::nullopt;

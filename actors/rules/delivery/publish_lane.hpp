@@ -43,6 +43,10 @@ struct lane_message {
   milliseconds deadline{}; ///< on the steady clock
 };
 
+/// At least the bytes that the message takes in a batch.
+[[nodiscard]] std::uint64_t weight_in_batch(const message_view& message);
+[[nodiscard]] bool is_timed(const lane_message& what);
+
 /// The partition holds `delivery.timed-max` messages with a time. Unlike every other `overloaded`,
 /// that does not pass by itself.
 [[nodiscard]] bool is_timed_limit(const failure& why);

@@ -140,11 +140,11 @@ message_offset retention::beyond(milliseconds age, std::uint64_t bytes, wall_tim
 
 retention::outlook retention::look(const retention_settings& settings,
                                    std::optional<message_offset> kept_from, wall_time now,
-                                   std::optional<message_offset> first_unread) {
-  const auto due = std::min(beyond(settings.age, settings.bytes, now), warned_below_);
+                                   std::optional<message_offset> first_unread, message_offset end) {
+  const auto due = std::min({beyond(settings.age, settings.bytes, now), warned_below_, end});
   outlook seen{beyond(settings.age - settings.age / 5, settings.bytes - settings.bytes / 5, now),
                std::nullopt};
-  warned_below_ = seen.endangered_below;
+  warned_below_ = seen.endangered_below = std::min(seen.endangered_below, end);
   const bool keeps = settings.keep > milliseconds{0};
   retention_record next{std::max(due, dropped_below_), std::nullopt};
   if (keeps) {

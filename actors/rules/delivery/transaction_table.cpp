@@ -1,19 +1,25 @@
 // Applies prepares, decisions and retention to a partition's transactions.
 #include "actors/rules/delivery/transaction_table.hpp"
 
+#include "storage/model/transaction_entries.hpp"
+
 #include <utility>
 
 namespace waybill {
 
 transaction_table::transaction_table(const transactions_snapshot& from)
     : undecided_{from.undecided}, rolled_back_{from.rolled_back},
-      known_from_{from.known_from}, counts_{from.counts} {
+      known_from_{from.known_from}, counts_{from.counts}, parts_{from.parts}, home_{from.home} {
   for (const auto& [offset, message] : undecided_)
     undecided_offsets_.add(just(offset));
+  for (const auto& part : from.parts.parts)
+    for (const auto& each : part.ranges)
+      undecided_offsets_.add(each.messages);
 }
 
 transactions_snapshot transaction_table::snapshot() const {
-  return {undecided_, rolled_back_.ranges(), known_from_, counts_};
+  return {undecided_, rolled_back_.ranges(), known_from_,
+          counts_,    parts_.snapshot(),     home_.snapshot()};
 }
 
 void transaction_table::prepare(message_offset first, std::vector<transaction_name> names,
@@ -23,8 +29,12 @@ void transaction_table::prepare(message_offset first, std::vector<transaction_na
     undecided_.emplace_hint(undecided_.end(), offsets.end, of_entry)->second.name = std::move(name);
     offsets.end = after(offsets.end);
   }
-  undecided_offsets_.add(offsets);
-  counts_.prepared += tally_of(offsets);
+  prepare(offsets);
+}
+
+void transaction_table::prepare(offset_range messages) {
+  undecided_offsets_.add(messages);
+  counts_.prepared += tally_of(messages);
 }
 
 std::vector<offset_range> transaction_table::remove(const std::vector<offset_range>& ranges,
@@ -62,6 +72,29 @@ void transaction_table::forget(message_offset needed_from) {
     rolled_back_.remove({message_offset{}, end});
     known_from_ = end;
   }
+}
+
+std::optional<std::pair<message_offset, undecided_message>>
+transaction_table::next_undecided(message_offset from) const {
+  auto owned = parts_.range_from(from);
+  if (owned.range != nullptr && owned.range->messages.first < from)
+    owned = parts_.range_from(owned.range->messages.end);
+  const auto single = undecided_.lower_bound(from);
+  if (single != undecided_.end() &&
+      (owned.range == nullptr || single->first < owned.range->messages.first))
+    return *single;
+  if (owned.range == nullptr)
+    return std::nullopt;
+  return std::pair{owned.range->messages.first,
+                   undecided_message{{std::string{transactions_topic}, to_string(owned.part->id)},
+                                     owned.part->user,
+                                     owned.range->entry,
+                                     owned.range->prepared}};
+}
+
+message_offset transaction_table::retention_end() const {
+  const auto end = parts_.first_message().value_or(message_offset{UINT64_MAX});
+  return home_.all().empty() ? end : std::min(end, home_.all().begin()->first);
 }
 
 transaction_state transaction_table::state_of(message_offset offset) const {

@@ -2,7 +2,8 @@
 // entries change it. Pure. Source: docs/internals/delivery.md.
 #pragma once
 
-#include "actors/rules/delivery/offset_set.hpp"
+#include "actors/rules/delivery/home_table.hpp"
+#include "actors/rules/delivery/part_table.hpp"
 #include "storage/model/transactions.hpp"
 
 #include <vector>
@@ -20,6 +21,8 @@ public:
   /// @param of_entry the user, entry and time that the messages share
   void prepare(message_offset first, std::vector<transaction_name> names,
                const undecided_message& of_entry);
+  /// The messages of a part, which have no rows of their own.
+  void prepare(offset_range messages);
   /// The first decision wins. @returns the part of the record that took effect
   decision_record decide(const decision_record& r);
   /// Retention rolls back the undecided messages before `end`.
@@ -31,13 +34,25 @@ public:
 
   /// @pre the message is in the log
   [[nodiscard]] transaction_state state_of(message_offset offset) const;
+  /// Without the messages of parts.
   [[nodiscard]] const undecided_messages& undecided() const noexcept { return undecided_; }
-  /// The keys of `undecided`.
+  /// The next undecided message from that offset on. A part appears with the first message of each
+  /// range, in the producer group `transactions_topic`, and with its anchor's receipt as the id.
+  [[nodiscard]] std::optional<std::pair<message_offset, undecided_message>>
+  next_undecided(message_offset from) const;
+  /// The keys of `undecided`, and the messages of parts.
   [[nodiscard]] const offset_set& undecided_offsets() const noexcept { return undecided_offsets_; }
   /// By a decision or by retention. Complete from `known_from` on.
   [[nodiscard]] const offset_set& rolled_back() const noexcept { return rolled_back_; }
   [[nodiscard]] message_offset known_from() const noexcept { return known_from_; }
   [[nodiscard]] const transaction_counts& counts() const noexcept { return counts_; }
+  /// Retention must stop there, because only its home ends a transaction.
+  [[nodiscard]] message_offset retention_end() const;
+
+  [[nodiscard]] part_table& parts() noexcept { return parts_; }
+  [[nodiscard]] const part_table& parts() const noexcept { return parts_; }
+  [[nodiscard]] home_table& home() noexcept { return home_; }
+  [[nodiscard]] const home_table& home() const noexcept { return home_; }
 
 private:
   friend struct planted_mistakes; // of the simulation
@@ -49,6 +64,8 @@ private:
   offset_set rolled_back_;
   message_offset known_from_;
   transaction_counts counts_;
+  part_table parts_;
+  home_table home_;
 };
 
 } // namespace waybill

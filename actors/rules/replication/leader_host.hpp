@@ -101,6 +101,7 @@ struct leader_terms {
   /// A leader that is not the partition's first keeps settled messages for so long, since a
   /// broadcast may have started in the topic's other partitions meanwhile.
   milliseconds broadcast_grace{};
+  restored_directory restored{};
 };
 
 } // namespace waybill

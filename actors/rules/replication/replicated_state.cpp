@@ -7,7 +7,7 @@
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
-#include "storage/model/request_names.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -18,7 +18,7 @@ namespace {
 
 /// Each so many request keys make checkpoints rarer by one interval: a key weighs 80 bytes in each.
 constexpr std::size_t keys_of_an_interval = 10'000;
-/// Likewise groups, of which dormant ones can be many.
+/// Likewise groups, of which dormant ones can be many, and the names of transactions.
 constexpr std::size_t groups_of_an_interval = 2'500;
 
 /// What our own log holds was checked before it was written, and by its hash when it came or was
@@ -143,7 +143,7 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
     apply_messages(e, known, listener, result);
     break;
   case entry_kind::decision:
-    result.record = groups_.apply(must(decode_decision_record(e.body.view())), listener);
+    result.record = groups_.apply(must(decode_decision_record(e.body.view())), e, listener);
     break;
   case entry_kind::delivery:
     apply_delivery(e, listener, result);
@@ -184,16 +184,23 @@ void replicated_state::apply_messages(const entry& e, const own_entry& known,
   else if (const auto id = kafka_producer_in(body.producer))
     sequences_.apply(
         {*id, body.opened, body.number, e.message_count, body.sent.value_or(hash128{})}, e);
-  else if (body.producer != request_producer && body.producer != kafka_producer)
+  else if (body.producer != request_producer && body.producer != kafka_producer &&
+           !body.producer.starts_with(anchor_producer))
     senders_.apply({body.producer, body.opened, body.number, body.previous,
                     known.batch_hash ? *known.batch_hash : hash_as_sent(body)},
                    position_of(e), e.first_offset, e.message_count, e.stamped);
   groups_.apply_messages(offsets_of(e), std::nullopt);
   into.batch = e.body.slice(body.batch);
-  if (e.kind == entry_kind::prepared) // such a batch has no times
-    return groups_.apply_prepared(e.first_offset,
-                                  must(transactions_of(must(plain_batch(into.batch)).view())),
-                                  {{}, body.user, position_of(e), e.stamped});
+  if (e.kind == entry_kind::prepared && is_part_producer(body.producer)) {
+    groups_.apply_part(body, e, listener);
+  } else if (e.kind == entry_kind::prepared) { // such a batch has no times
+    groups_.apply_prepared(e.first_offset,
+                           must(transactions_of(must(plain_batch(into.batch)).view())),
+                           {{}, body.user, position_of(e), e.stamped});
+    if (body.producer == anchor_producer)
+      groups_.apply_anchor(e);
+    return;
+  }
   if (known.batch_hash && known.timed == 0)
     return; // its session has counted them: it need not be read again
   const auto plain = must(plain_batch(into.batch));
@@ -232,7 +239,13 @@ void replicated_state::apply_opening(const entry& e) {
 
 std::uint64_t replicated_state::producer_bytes() const {
   constexpr std::uint64_t per_producer = 1'200, per_key = 250;
-  return (sequences_.count() + senders_.count()) * per_producer + requests_.count() * per_key;
+  return (sequences_.count() + senders_.count() + transaction_names()) * per_producer +
+         requests_.count() * per_key;
+}
+
+std::size_t replicated_state::transaction_names() const {
+  const auto& home = groups_.transactions().home();
+  return home.producers().rows().size() + home.keys().rows().size();
 }
 
 milliseconds replicated_state::longest_wait() {
@@ -325,7 +338,8 @@ std::optional<milliseconds> replicated_state::next_checkpoint() const {
   if (bytes_since_checkpoint_ >= bounds_.checkpoint_bytes)
     return checkpointed_at_;
   const auto intervals = static_cast<milliseconds::rep>(
-      1 + requests_.count() / keys_of_an_interval + groups_.group_count() / groups_of_an_interval);
+      1 + requests_.count() / keys_of_an_interval +
+      (groups_.group_count() + transaction_names()) / groups_of_an_interval);
   return checkpointed_at_ + bounds_.checkpoint_interval * intervals;
 }
 

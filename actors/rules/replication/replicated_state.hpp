@@ -107,6 +107,7 @@ public:
   void checkpoint_refused() noexcept { ++bytes_since_checkpoint_; }
 
 private:
+  [[nodiscard]] std::size_t transaction_names() const;
   void note_epoch(const entry& e);
   [[nodiscard]] std::optional<books_mark> mark_before(const entry& e) const;
   void apply_messages(const entry& e, const own_entry& known, groups_listener* listener,

@@ -167,51 +167,16 @@ void consumer_desk::answer_take(consumer_id who, std::optional<message_offset> o
       taken_message{offset, ready, context_.lead().terms().partition.number});
 }
 
-// ---- Borrowers ----------------------------------------------------------------------------------
-
-std::optional<settle_outcome> consumer_desk::not_borrowed(const std::string& group,
-                                                          const settle_request& request) const {
-  if (!context_.lead().is_serving())
-    return settle_outcome{request.question, *context_.lead().refusal(), {}};
-  if (borrowers_.contains(request.consumer) && request.kind != settle_kind::lend &&
-      !request.ranges.empty() && context_.leases().group_of(request.consumer) == group)
-    return std::nullopt;
-  return settle_outcome{request.question, {ec::none, {}}, request.ranges};
-}
-
-void consumer_desk::lend(const settle_request& request, const settlement_to& answer) {
-  auto& leases = context_.leases();
-  const auto to = request.borrower;
-  if (has_joined(to))
-    return answer(
-        {request.question, {ec::overloaded, "the lease number is in use; try again"}, {}});
-  auto done = leases.lend(request.consumer, request.ranges, to,
-                          request.span.value_or(milliseconds{0}), context_.time());
-  if (!done)
-    return answer({request.question, done.error(), {}});
-  consumers_.insert(to);
-  borrowers_.insert(to);
-  if (const auto lent = leases.held_by(to); !lent.empty()) {
-    const auto first = *leases.held(to, lent.front().first);
-    context_.tell(&partition_observer::joined, join_request{first.group, to, first.consumer});
-  }
-  end_if_spent(to);
-  answer({request.question, {ec::none, {}}, std::move(done->lost)});
-}
-
-void consumer_desk::end_if_spent(consumer_id who) {
-  if (!borrowers_.contains(who) || !context_.leases().held_by(who).empty())
-    return;
-  context_.leases().leave(who, leaving::closed, context_.time());
-  forget(who);
-}
-
 // ---- Settling -----------------------------------------------------------------------------------
 
 void consumer_desk::settle(const settle_request& request, settlement_to answer) {
   WAYBILL_ASSERT(has_joined(request.consumer));
   if (request.kind == settle_kind::lend) {
     lend(request, answer);
+    return context_.turn();
+  }
+  if (request.kind == settle_kind::hold) {
+    hold(request, answer);
     return context_.turn();
   }
   auto done = settling_of(request);
@@ -256,6 +221,7 @@ settling consumer_desk::settling_of(const settle_request& request) {
     return leases.extend(who, request.ranges, request.span.value_or(milliseconds{0}), now);
   case settle_kind::give_back:
   case settle_kind::lend:
+  case settle_kind::hold:
     break;
   }
   WAYBILL_ASSERT(request.kind == settle_kind::give_back);

@@ -86,6 +86,7 @@ private:
   [[nodiscard]] std::optional<failure> objection_to(const join_request& request) const;
   void forget(consumer_id who);
   void lend(const settle_request& request, const settlement_to& answer);
+  void hold(const settle_request& request, const settlement_to& answer);
   void end_if_spent(consumer_id who);
   void answer_takes(const std::vector<delivery_order>& orders);
   void end_fruitless_takes();

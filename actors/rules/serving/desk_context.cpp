@@ -63,6 +63,18 @@ failure desk_context::too_many_waiting() const {
                                               "partitions.waiting-max allows; try again later"};
 }
 
+std::optional<failure> desk_context::no_transactions() const {
+  if (has_version_0_3())
+    return std::nullopt;
+  return failure{ec::overloaded, "the leader of " + leader_.subject() +
+                                     " has not finished the cluster's upgrade; try again"};
+}
+
+failure desk_context::held_by_transaction(const std::string& group) const {
+  return {ec::overloaded, "a transaction holds messages of group \"" + group + "\" of " +
+                              leader_.subject() + ": try again when it has ended"};
+}
+
 /// Only a committed record makes the refusal final: another leader may never see this one.
 std::optional<failure> desk_context::closed() const {
   if (is_trash_topic_name(leader_.terms().topic)) // the client's node has not heard of it yet

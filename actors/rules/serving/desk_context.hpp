@@ -60,6 +60,9 @@ public:
   /// The disk is full, or too much waits for it.
   [[nodiscard]] std::optional<failure> no_room() const;
   [[nodiscard]] failure too_many_waiting() const;
+  /// Another node has begun a transaction before this one has heard of the upgrade.
+  [[nodiscard]] std::optional<failure> no_transactions() const;
+  [[nodiscard]] failure held_by_transaction(const std::string& group) const;
   /// The partition is closed, or about to be: for a call that brings messages or consumers.
   [[nodiscard]] std::optional<failure> closed() const;
   [[nodiscard]] std::optional<failure> no_group(const std::string& group) const;
@@ -78,6 +81,11 @@ private:
   retention_settings retention_;
   std::vector<partition_observer*> observers_;
 };
+
+/// Whether the step of a `decision` entry has taken effect.
+[[nodiscard]] inline bool has_applied_step(const applied_entry& changes) {
+  return !std::get<decision_record>(changes.record).steps.empty();
+}
 
 /// An `on_commit` that answers a call with nothing but its success or failure.
 [[nodiscard]] on_commit answering(answer_to<void> answer);

@@ -179,7 +179,12 @@ void fetch_handler::find(const offset_query& query, const time_searcher& search,
     return answer(found_offset{.offset = end.offset, .leader_epoch = end.leader_epoch});
   }
   const auto first = log_start_of(context_.groups());
-  const auto end = query.ignores_times ? decided_end() : high_watermark();
+  auto end = query.ignores_times ? decided_end() : high_watermark();
+  if (query.what == offset_query::kind::latest && query.includes_parts) {
+    const auto& singles = context_.groups().transactions().undecided();
+    end = query.ignores_times ? context_.lead().state().next_offset() : due_end_;
+    end = singles.empty() ? end : std::min(end, singles.begin()->first);
+  }
   if (query.what == offset_query::kind::latest)
     history_.note_end(end);
   if (query.what == offset_query::kind::earliest || query.what == offset_query::kind::latest)
@@ -210,6 +215,9 @@ void fetch_handler::discard(message_offset before, const discard_options& option
     return answer(failure{ec::bad_argument, "the records of " + lead.subject() +
                                                 " can be deleted only up to offset " +
                                                 std::to_string(decided_end().value)});
+  if (record.dropped_below > context_.groups().transactions().retention_end())
+    return answer(failure{ec::overloaded, "a transaction holds some of these records of " +
+                                              lead.subject() + ": try again when it has ended"});
   if (context_.retention().keep > milliseconds{0})
     record.kept_from = record.dropped_below;
   record.discard = context_.discarding(discard_cause::delete_records, options);

@@ -212,8 +212,9 @@ result<group_record> group_desk::record_for(const std::string& group, const poli
 /// The group must get every message that is committed after its creation, also one that was
 /// prepared before.
 message_offset group_desk::end_for_new_group() const {
-  if (const auto& undecided = context_.groups().transactions().undecided(); !undecided.empty())
-    return undecided.begin()->first;
+  if (const auto& undecided = context_.groups().transactions().undecided_offsets();
+      !undecided.empty())
+    return undecided.first();
   const auto& log = context_.lead().log();
   const auto uncommitted = log.kept_from(log_index{});
   const auto prepared = std::ranges::find(uncommitted, entry_kind::prepared, &entry::kind);
@@ -356,6 +357,8 @@ void group_desk::append_seek(const std::string& group, message_offset place,
   const auto& bounds = context_.bounds().delivery;
   if (const auto why = context_.closed())
     return answer(*why);
+  if (!target.only_look && context_.leases().has_holds(group))
+    return answer(context_.held_by_transaction(group));
   group_record record{group_action::seek, group, {}, place};
   if (!target.for_good)
     record.kept_until = skipped_until(context_.lead().stamp(), bounds.skipped_kept);

@@ -66,8 +66,10 @@ void group_expiry::remove_due() {
     }
   }
   for (const auto& group : due)
-    if (context_.leases().fill_of(group)->consumers == 0 && !groups_.is_changing(group) &&
-        !has_kafka_position(context_.groups(), group))
+    if (context_.leases().has_holds(group))
+      restart(group);
+    else if (context_.leases().fill_of(group)->consumers == 0 && !groups_.is_changing(group) &&
+             !has_kafka_position(context_.groups(), group))
       groups_.expire(group);
 }
 

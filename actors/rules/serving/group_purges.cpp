@@ -99,8 +99,9 @@ void group_desk::purge_unclaimed(const purging_ptr& work) {
       purge_next(work);
     });
   auto end = work->result.before;
-  if (const auto& undecided = context_.groups().transactions().undecided(); !undecided.empty())
-    end = std::min(end, undecided.begin()->first);
+  if (const auto& undecided = context_.groups().transactions().undecided_offsets();
+      !undecided.empty())
+    end = std::min(end, undecided.first());
   purged_group nobody;
   nobody.messages = context_.groups().unread_below(end);
   nobody.in_hand = context_.groups().unread_below(work->result.before) - nobody.messages;

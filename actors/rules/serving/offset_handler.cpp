@@ -3,8 +3,21 @@
 
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 namespace waybill {
+
+namespace {
+
+policy_update change_to_offsets() {
+  policy_update change;
+  change.kind = group_kind::offsets;
+  change.keep_filter = true; // as at a join
+  return change;
+}
+
+} // namespace
 
 void offset_handler::handle(const offset_request& request, const answer_to<offset_result>& answer) {
   using kind = offset_request::kind;
@@ -23,23 +36,59 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
     answer(what == kind::read ? resume_position(context_.groups(), group, context_.lead().stamp())
                               : position_of(context_.groups(), group));
   };
+  if (request.what == kind::read && request.is_stable && context_.has_version_0_3())
+    return read_stable(request, report);
   // A replaced leader may not know the first commit, and its answer would reset the position.
   if (request.what == kind::read)
     return context_.confirm_leadership(report);
   if (request.what == kind::detach || request.what == kind::remove)
     return remove(request, report);
-  policy_update change;
-  change.kind = group_kind::offsets;
-  change.keep_filter = true; // as at a join
   const bool is_new = request.what == kind::attach && !context_.groups().has_group(request.group);
-  groups_.set(request.group, change, [this, request, is_new, report](const result<void>& done) {
-    if (done && is_new)
-      fetches_.note_new_group(request.group);
-    if (done && request.what == kind::commit)
-      commit(request, report);
-    else
-      report(done);
+  groups_.set(request.group, change_to_offsets(),
+              [this, request, is_new, report](const result<void>& done) {
+                if (done && is_new)
+                  fetches_.note_new_group(request.group);
+                if (done && request.what == kind::commit)
+                  commit(request, report);
+                else
+                  report(done);
+              });
+}
+
+/// A former member's hold could otherwise arrive after its successor has read the position.
+void offset_handler::read_stable(const offset_request& request, const answer_to<void>& answer) {
+  const auto& parts = context_.groups().transactions().parts();
+  const answer_to<void> check = [this, &parts, group = request.group,
+                                 answer](const result<void>& done) {
+    answer(done && parts.holds_position(group) ? context_.held_by_transaction(group) : done);
+  };
+  if (request.fence <= parts.fence_of(request.group))
+    return context_.confirm_leadership(check);
+  if (context_.lead().log().uncommitted() >= context_.bounds().partitions.waiting_max)
+    return answer(context_.too_many_waiting());
+  const transaction_step step{.action = transaction_action::fence,
+                              .position = {.group = request.group, .number = {request.fence}}};
+  context_.append(entry_kind::decision, decision_record{.steps = {step}}, answering(check));
+}
+
+void offset_handler::prepare_hold(const held_position& position, const answer_to<void>& answer) {
+  groups_.set(position.group, change_to_offsets(), [this, answer](const result<void>& done) {
+    auto why = done ? context_.lead().refusal() : done.error();
+    if (!why)
+      why = context_.closed();
+    answer(why ? result<void>{*why} : result<void>{});
   });
+}
+
+void offset_handler::commit_held(const held_position& position, const std::string& user) {
+  append_commit({offset_request::kind::commit,
+                 position.group,
+                 position.offset,
+                 position.metadata,
+                 fence_of_transaction,
+                 {user},
+                 position.leader_epoch},
+                [](const result<void>&) {});
 }
 
 result<void> offset_handler::check_commit(const std::string& group, std::uint64_t fence) const {
@@ -61,6 +110,11 @@ void offset_handler::commit(const offset_request& request, const answer_to<void>
     return answer(context_.too_many_waiting());
   if (const auto allowed = check_commit(request.group, request.fence); !allowed)
     return answer(allowed);
+  append_commit(request, answer);
+}
+
+void offset_handler::append_commit(const offset_request& request, const answer_to<void>& answer) {
+  const auto& lead = context_.lead();
   group_record record{group_action::commit, request.group, {}, request.offset};
   if (!is_negative(request.offset))
     record.purged =
@@ -99,7 +153,7 @@ void offset_handler::remove(const offset_request& request, const answer_to<void>
     return answer({});
   if (request.what == offset_request::kind::detach &&
       (position_of(context_.groups(), group).offset || commits_appended_.contains(group) ||
-       context_.leases().has_letters(group)))
+       context_.leases().has_holds(group) || context_.leases().has_letters(group)))
     return answer({});
   if (policy->kind != group_kind::offsets)
     return answer(failure{ec::bad_argument, "group \"" + group + "\" of " +

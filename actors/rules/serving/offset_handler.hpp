@@ -15,8 +15,14 @@ public:
 
   /// Commits take effect in the order of these calls. @errors as `offset_request` says
   void handle(const offset_request& request, const answer_to<offset_result>& answer);
+  /// Creates the group as a commit would. Answers when the hold may be appended.
+  void prepare_hold(const held_position& position, const answer_to<void>& answer);
+  /// Appends the commit of a position that a transaction has held. Nothing refuses it.
+  void commit_held(const held_position& position, const std::string& user);
 
 private:
+  void read_stable(const offset_request& request, const answer_to<void>& answer);
+  void append_commit(const offset_request& request, const answer_to<void>& answer);
   void commit(const offset_request& request, const answer_to<void>& answer);
   void remove(const offset_request& request, const answer_to<void>& answer);
   void detach(const std::string& group, const answer_to<void>& answer);

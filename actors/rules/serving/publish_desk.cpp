@@ -6,7 +6,7 @@
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
-#include "storage/model/request_names.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 namespace waybill {
 
@@ -14,6 +14,12 @@ namespace {
 
 batch_claim claim_of(const publish_request& request) {
   return {request.producer, request.opened, request.number, request.previous, request.hash};
+}
+
+/// Such a batch is never repeated, or its repeats are not recognised.
+bool is_unnumbered(const publish_request& request) {
+  return request.producer == request_producer || request.producer == kafka_producer ||
+         (request.is_prepared && request.producer.starts_with(anchor_producer));
 }
 
 sequence_claim sequence_of(std::uint64_t id, const publish_request& request) {
@@ -83,7 +89,7 @@ batch_verdict publish_desk::judge(const publish_request& request) const {
       *why = {ec::unknown_producer, std::move(why->detail)};
     return verdict;
   }
-  if (request.producer == request_producer || request.producer == kafka_producer)
+  if (is_unnumbered(request))
     return take_it{};
   return lead.state().senders().judge(claim_of(request));
 }
@@ -94,7 +100,7 @@ void publish_desk::note_appended(const publish_request& request, log_index entry
     state.requests().appended({*key, request.number.value}, entry);
   else if (const auto id = kafka_producer_in(request.producer))
     state.sequences().appended(sequence_of(*id, request), entry);
-  else if (request.producer != request_producer && request.producer != kafka_producer)
+  else if (!is_unnumbered(request))
     state.senders().appended(claim_of(request), entry);
 }
 
@@ -124,7 +130,7 @@ void publish_desk::publish(const publish_request& request, receipt_to answer, lo
     return clients_.send_receipts();
   }
   const bool is_local =
-      lead.terms().confirms == durability::local && !is_kafka_producer(request.producer);
+      lead.terms().confirms == durability::local && !is_part_producer(request.producer);
   auto& waiting = is_local ? waiting_for_disk_ : waiting_;
   if (const auto* const found = std::get_if<already_appended>(&verdict)) {
     if (!is_local || found->entry > confirmed_locally_)
@@ -133,6 +139,8 @@ void publish_desk::publish(const publish_request& request, receipt_to answer, lo
     confirm_again(from, e.first_offset, position_of(e));
     return clients_.send_receipts();
   }
+  if (request.is_prepared && refuse_without_part(request, from))
+    return;
   const auto timed = check(request);
   if (!timed)
     return refuse(timed.error());
@@ -141,15 +149,38 @@ void publish_desk::publish(const publish_request& request, receipt_to answer, lo
   if (admitted.refusal)
     return refuse(*admitted.refusal);
   timed_appended_ += *timed;
-  prepared_appended_ += request.is_prepared ? request.messages : 0;
   const auto kind = request.is_prepared ? entry_kind::prepared : entry_kind::messages;
   lead.append_together([&] {
-    const auto index = lead.append(kind, request.messages, request.body, {},
+    const auto index = lead.append(kind, request.messages, request.body, count_prepared(request),
                                    {{}, request.hash, request.timed, *timed});
     waiting.emplace_hint(waiting.end(), index, std::move(from));
     note_appended(request, index);
     consumers_.ride_with_batch(request.body.size());
   });
+}
+
+/// The refusal ends the producer, so only a leader that still leads may give it.
+bool publish_desk::refuse_without_part(const publish_request& request, const publisher& from) {
+  if (!is_kafka_producer(request.producer))
+    return false;
+  const auto why =
+      parts_.objection_to({kafka_producer_in(request.producer).value_or(0), request.opened});
+  if (why)
+    context_.confirm_leadership([this, from, why = *why](const result<void>& leads) {
+      from.answer({from.question, leads ? why : not_applied(leads.error()), {}, {}});
+      clients_.send_receipts();
+    });
+  return why.has_value();
+}
+
+on_commit publish_desk::count_prepared(const publish_request& request) {
+  if (!request.is_prepared)
+    return {};
+  const bool is_part = is_part_producer(request.producer);
+  auto& appended = is_part ? parts_appended_ : prepared_appended_;
+  const std::size_t more = is_part ? 1 : request.messages;
+  appended += more;
+  return [&appended, more](const result<applied_entry>&) { appended -= more; };
 }
 
 void publish_desk::forget_old_producers() {
@@ -171,8 +202,15 @@ result<std::uint32_t> publish_desk::check(const publish_request& request) const 
     return request.refused;
   if (auto why = context_.closed())
     return *why;
-  if (auto why = request.is_prepared ? objection_to_prepare(request.messages) : std::nullopt)
-    return *why;
+  if (context_.groups().transactions().home().is_home())
+    return failure{
+        ec::bad_argument,
+        context_.lead().subject() +
+            " records the cluster's transactions, and takes no messages: publish to another topic"};
+  if (request.is_prepared)
+    if (auto why = is_part_producer(request.producer) ? objection_to_part()
+                                                      : objection_to_prepare(request.messages))
+      return *why;
   auto timed = check_times(request);
   if (!timed)
     return timed;
@@ -262,8 +300,25 @@ std::optional<failure> publish_desk::objection_to_prepare(std::uint32_t more) co
                        std::to_string(bounds.undecided_max) +
                        ": commit or roll back some of them (`waybill transaction list " +
                        lead.terms().topic + "`)"};
-  if (const auto ranges = table.rolled_back().range_count();
-      ranges >= bounds.rolled_back_ranges_max)
+  return no_room_for_rollbacks();
+}
+
+std::optional<failure> publish_desk::objection_to_part() const {
+  if (auto why = context_.no_transactions())
+    return why;
+  if (context_.groups().transactions().parts().range_count() + parts_appended_ >=
+      context_.bounds().delivery.undecided_max)
+    return failure{ec::overloaded,
+                   context_.lead().subject() +
+                       " holds as many undecided batches of transactions as "
+                       "delivery.undecided-max allows: send larger batches, or commit more often"};
+  return no_room_for_rollbacks();
+}
+
+std::optional<failure> publish_desk::no_room_for_rollbacks() const {
+  const auto& lead = context_.lead();
+  if (const auto ranges = context_.groups().transactions().rolled_back().range_count();
+      ranges >= context_.bounds().delivery.rolled_back_ranges_max)
     return failure{
         ec::overloaded,
         lead.subject() + " remembers " + std::to_string(ranges) +
@@ -293,8 +348,6 @@ void publish_desk::stored(log_index up_to) {
 
 void publish_desk::applied(const entry& e, const applied_entry&, const own_entry& known) {
   timed_appended_ -= known.timed_counted;
-  if (e.kind == entry_kind::prepared && e.written == context_.lead().leading())
-    prepared_appended_ -= e.message_count;
   confirm(e, waiting_for_disk_);
   confirm(e, waiting_);
 }

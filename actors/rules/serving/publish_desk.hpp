@@ -4,6 +4,7 @@
 
 #include "actors/rules/serving/consumer_desk.hpp"
 #include "actors/rules/serving/desk_context.hpp"
+#include "actors/rules/serving/part_handler.hpp"
 #include "actors/rules/serving/retention_watch.hpp"
 
 #include <map>
@@ -31,14 +32,15 @@ enum class lost_batches : std::uint8_t {
 class publish_desk final : public partition_observer {
 public:
   publish_desk(const desk_context& context, const retention_watch& retention,
-               consumer_desk& consumers, client_host& clients)
-      : context_{context}, retention_{retention}, consumers_{consumers}, clients_{clients} {}
+               consumer_desk& consumers, const part_handler& parts, client_host& clients)
+      : context_{context}, retention_{retention},
+        consumers_{consumers}, parts_{parts}, clients_{clients} {}
 
   /// Answers once the opening is committed. A request over HTTP needs none; with `take_over` it
   /// claims its key. @errors as `producers::judge_opening`, `request_keys::judge_claim`
   void open(const opening_request& request, answer_to<opened_here> answer);
   /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it,
-  /// unless it is a Kafka client's.
+  /// unless it is a Kafka client's or a transaction's.
   void publish(const publish_request& request, receipt_to answer,
                lost_batches lost = lost_batches::reported);
   /// Has all replicas forget the older half of Kafka's producers, if there are many.
@@ -67,17 +69,24 @@ private:
   [[nodiscard]] length_verdict admit(const publish_request& request);
   [[nodiscard]] std::optional<failure> no_room_for_timed(std::uint32_t more) const;
   [[nodiscard]] std::optional<failure> objection_to_prepare(std::uint32_t more) const;
+  [[nodiscard]] std::optional<failure> objection_to_part() const;
+  [[nodiscard]] std::optional<failure> no_room_for_rollbacks() const;
+  /// @returns whether a Kafka producer's transactional batch is refused for lack of an open part
+  bool refuse_without_part(const publish_request& request, const publisher& from);
+  [[nodiscard]] on_commit count_prepared(const publish_request& request);
   void confirm(const entry& e, publishers& waiting);
   void confirm_again(const publisher& to, message_offset first, const log_position& entry);
 
   const desk_context& context_;
   const retention_watch& retention_;
   consumer_desk& consumers_;
+  const part_handler& parts_;
   client_host& clients_;
   publishers waiting_, waiting_for_disk_; ///< for the commit; for the leader's own disk
   log_index confirmed_locally_;    ///< producers of a `local` topic have their receipts up to here
   std::size_t timed_appended_ = 0; ///< messages with a time that are not committed yet
   std::size_t prepared_appended_ = 0; ///< likewise, prepared messages
+  std::size_t parts_appended_ = 0;    ///< likewise, the batches of parts
   bool is_forgetting_ = false;
 };
 

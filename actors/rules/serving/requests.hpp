@@ -173,7 +173,8 @@ enum class settle_kind : std::uint8_t {
   extend,
   give_back,
   bury, ///< a nack after which the message is a dead letter at once
-  lend  ///< the leases go to a borrower, and run anew: see `consumer_desk`
+  lend, ///< the leases go to a borrower, and run anew: see `consumer_desk`
+  hold  ///< the leases end, and the commit of a transaction acknowledges the messages
 };
 struct settle_request {
   std::uint64_t question = 0;
@@ -184,11 +185,13 @@ struct settle_request {
   std::string reason{};
   consumer_id borrower{};    ///< for lend: drawn at random, and told to the client alone
   std::uint32_t attempt = 0; ///< for give_back: of the deliveries that are meant; 0: any
+  std::optional<transaction_id> transaction{}; ///< for hold
 };
 struct settle_outcome {
   std::uint64_t question = 0;
   failure why{ec::none, {}};
   std::vector<offset_range> lost;
+  log_index held{}; ///< the entry of a hold
 };
 
 /// What a group's policy should become; absent: as it is, or the default of a new group.
@@ -300,9 +303,12 @@ struct offset_request {
   std::string group{};
   message_offset offset{}; ///< of a commit, like the next two
   std::string metadata{};
-  std::uint64_t fence = 0;
+  std::uint64_t fence = 0;        ///< also of a stable read
   discard_options discard{};      ///< for what a commit skips, or a removal discards
   std::int32_t leader_epoch = -1; ///< of a commit
+  /// Of a read: `overloaded` while a transaction holds a position of the group. Afterwards none
+  /// with a lower fence can hold one.
+  bool is_stable = false;
 };
 /// The position after the request. A group that does not exist has none.
 using offset_result = group_position;
@@ -320,6 +326,7 @@ struct offset_query {
   std::int64_t timestamp = 0;     ///< for `time`, in milliseconds
   bool ignores_times = false;     ///< the topic's setting; the session fills it in
   std::int32_t leader_epoch = -1; ///< for `epoch_end`, as Kafka's clients count
+  bool includes_parts = false;    ///< for `latest`: it lies behind running transactions
 };
 /// An idempotent producer of Kafka's protocol.
 struct producer_view {
@@ -392,7 +399,8 @@ struct open_producer_call {
   /// How long partitions that are open wait for the others. None: the session decides.
   std::optional<std::chrono::milliseconds> wait_max{};
   std::string transaction_owner{}; ///< of what it prepares: the user who has logged in
-  std::string sender{}; ///< the only AMQP `user_id` that its messages may have; empty: any
+  std::string sender{};      ///< the only AMQP `user_id` that its messages may have; empty: any
+  bool is_for_parts = false; ///< it writes parts of transactions only, which need no opening
 };
 /// What a consumer says of its group. A group that it creates gets these settings.
 struct group_settings {

@@ -2,6 +2,7 @@
 #include "actors/rules/serving/retention_watch.hpp"
 
 #include "actors/rules/delivery/offset_reading.hpp"
+#include "actors/rules/delivery/transaction_table.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -86,7 +87,8 @@ void retention_watch::look_at_retention() {
   const auto& groups = context_.groups();
   const auto unread =
       context_.has_version_0_3() ? std::optional{first_unread(groups)} : std::nullopt;
-  auto seen = lead.state().keeper().look(with_grace(), groups.kept_from(), now.wall, unread);
+  auto seen = lead.state().keeper().look(with_grace(), groups.kept_from(), now.wall, unread,
+                                         groups.transactions().retention_end());
   context_.tell(&partition_observer::endangered, seen.endangered_below);
   if (!seen.change)
     return;

@@ -11,9 +11,11 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
                                       [this] { turn(); }},
       context_{leader_, bounds, with.node, [this] { turn(); }},
       retention_{context_, retention}, history_{context_}, groups_{context_, with.messages},
-      consumers_{context_, groups_, {with.clients, with.messages}},
-      producers_{context_, retention_, consumers_, with.clients}, letters_{context_, with.messages,
-                                                                           consumers_.lengths()},
+      consumers_{context_, groups_, {with.clients, with.messages}}, parts_{context_, offsets_,
+                                                                           with.peers},
+      home_{context_, with.peers}, producers_{context_, retention_, consumers_, parts_,
+                                              with.clients},
+      letters_{context_, with.messages, consumers_.lengths()},
       transfers_{context_, letters_, with.transfers}, trash_{context_, groups_,
                                                              consumers_.lengths(), with.messages} {
   observe(history_);
@@ -26,6 +28,32 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
   observe(expiry_);
   observe(fetched_);
   observe(fetches_);
+  observe(parts_);
+  observe(home_);
+  observe(names_);
+}
+
+void served_partition::transact(const transaction_request& request, const moment& now,
+                                const answer_to<transaction_response>& answer) {
+  using kind = transaction_request::kind;
+  leader_.time().set(now);
+  const bool is_for_part = request.what >= kind::open_part;
+  if (const auto why = is_for_part ? leader_.refusal() : home_.refusal())
+    answer(*why);
+  else if (const auto early = context_.no_transactions())
+    answer(*early);
+  else if (leader_.log().uncommitted() >= context_.bounds().partitions.waiting_max)
+    answer(context_.too_many_waiting());
+  else if (is_for_part)
+    parts_.handle(request, answer);
+  else if (request.what == kind::begin)
+    keys_.begin(request, answer);
+  else if (request.what == kind::decide)
+    keys_.decide(request, answer);
+  else if (request.what == kind::outcome)
+    home_.tell_outcome(request.id, answer);
+  else
+    names_.handle(request, answer);
 }
 
 /// Follows each event that clients may have to hear of. The order is the point:
@@ -48,6 +76,8 @@ void served_partition::turn() {
     consumers_.deliver();
   if (leader_.is_leading())
     consumers_.enforce_limits();
+  home_.look();
+  parts_.check_back();
   expiry_.look();
   retention_.look();
   trash_.look();

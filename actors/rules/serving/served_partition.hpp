@@ -10,6 +10,8 @@
 #include "actors/rules/serving/offset_handler.hpp"
 #include "actors/rules/serving/publish_desk.hpp"
 #include "actors/rules/serving/transaction_handler.hpp"
+#include "actors/rules/serving/transaction_keys.hpp"
+#include "actors/rules/serving/transaction_names.hpp"
 #include "actors/rules/serving/transfer_desk.hpp"
 #include "actors/rules/serving/trash_handler.hpp"
 
@@ -23,6 +25,7 @@ public:
     client_host& clients;
     message_host& messages;
     transfer_host& transfers;
+    peer_host& peers;
   };
   /// The hosts and `bounds` outlive this. `lead().start` begins the work.
   served_partition(leader_terms terms, const retention_settings& retention, const limits& bounds,
@@ -50,12 +53,18 @@ public:
   [[nodiscard]] close_desk& closing(const moment& now) { return at(now, closing_); }
   [[nodiscard]] retention_watch& retention(const moment& now) { return at(now, retention_); }
 
+  /// Hands the request to the home's or the parts' handler.
+  void transact(const transaction_request& request, const moment& now,
+                const answer_to<transaction_response>& answer);
+
   // ---- For questions
   [[nodiscard]] const desk_context& context() const noexcept { return context_; }
   [[nodiscard]] const retention_watch& retention() const noexcept { return retention_; }
   [[nodiscard]] const history_writer& history() const noexcept { return history_; }
 
 private:
+  friend struct planted_mistakes; // of the simulation
+
   template <class Desk>
   Desk& at(const moment& now, Desk& desk) {
     leader_.time().set(now);
@@ -70,15 +79,19 @@ private:
   history_writer history_;
   group_desk groups_;
   consumer_desk consumers_;
+  fetch_history fetched_{context_};
+  offset_handler offsets_{context_, groups_, fetched_};
+  part_handler parts_;
+  transaction_home home_;
+  transaction_keys keys_{context_, home_};
+  transaction_names names_{context_, home_};
   publish_desk producers_;
   letter_desk letters_;
   transfer_desk transfers_;
   trash_handler trash_;
   close_desk closing_{context_};
-  transaction_handler transactions_{context_};
+  transaction_handler transactions_{context_, home_, parts_};
   group_expiry expiry_{context_, groups_};
-  fetch_history fetched_{context_};
-  offset_handler offsets_{context_, groups_, fetched_};
   fetch_handler fetches_{context_, fetched_};
 };
 

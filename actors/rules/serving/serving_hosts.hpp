@@ -3,6 +3,7 @@
 
 #include "actors/rules/replication/leader_host.hpp"
 #include "actors/rules/serving/requests.hpp"
+#include "actors/rules/serving/transaction_requests.hpp"
 #include "storage/model/records_codec.hpp"
 
 #include <functional>
@@ -115,6 +116,17 @@ protected:
   ~transfer_host() = default;
 };
 
+/// Other partitions, as the homes and parts of transactions.
+class peer_host {
+public:
+  /// Asks the partition's leader once. Answers later, and within a few seconds.
+  virtual void call(partition_id to, const transaction_request& request,
+                    host_answer<transaction_response> then) = 0;
+
+protected:
+  ~peer_host() = default;
+};
+
 /// Hears what happens in a leader, and at its desks.
 class partition_observer : public leader_observer {
 public:
@@ -135,6 +147,8 @@ public:
   virtual void endangered(message_offset) {}
   /// A commit was refused, because the message was rolled back.
   virtual void commit_lost(message_offset) {}
+  /// So many parts wait for an operator, because their homes have lost their transactions.
+  virtual void orphans_changed(std::size_t /*parts*/) {}
   /// A group's length limit has refused so many messages.
   virtual void refused(const std::string& /*group*/, std::uint64_t /*messages*/) {}
   virtual void length_changed(const std::string& /*group*/, length_state) {}

@@ -4,6 +4,7 @@
 #include "actors/rules/books/receipts.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
 #include <map>
@@ -75,14 +76,17 @@ bool transaction_handler::check_receipts(const decide_request& request, call& in
   for (std::uint32_t index = 0; index < request.decisions.size(); ++index) {
     const auto& each = request.decisions[index];
     const auto found = undecided.find(each.offset);
-    const bool is_undecided = found != undecided.end();
-    const bool is_foreign = is_undecided ? found->second.entry != each.entry
-                                         : !fits_epochs(each) || stored.contradict(each.entry);
+    const bool has_row = found != undecided.end();
+    const bool is_undecided = has_row || table().undecided_offsets().contains(each.offset);
+    const bool is_foreign = has_row ? found->second.entry != each.entry
+                                    : !fits_epochs(each) || stored.contradict(each.entry);
     if (is_foreign) {
       into.result.refused.push_back({index, foreign_receipt(each.offset)});
       // The receipt may be a successor's. A commit proves that there is none.
       must_wait = must_wait || each.entry.written > context_.lead().leading();
-    } else if (is_undecided && !request.user.empty() && request.user != found->second.user) {
+    } else if (auto why = is_undecided ? objection_to_operator(each, request.user) : std::nullopt) {
+      into.result.refused.push_back({index, *std::move(why)});
+    } else if (has_row && !request.user.empty() && request.user != found->second.user) {
       into.result.refused.push_back(
           {index,
            {ec::not_allowed, "another user has prepared " + id_of(each.offset) +
@@ -93,6 +97,32 @@ bool transaction_handler::check_receipts(const decide_request& request, call& in
     }
   }
   return must_wait;
+}
+
+std::optional<failure>
+transaction_handler::objection_to_operator(const transaction_decision& decision,
+                                           const std::string& user) const {
+  const auto anchor = table().home().all().find(decision.offset);
+  if (anchor != table().home().all().end()) {
+    if (auto why = home_.refusal())
+      return why;
+    if (decision.commits && !anchor->second.is_in_doubt)
+      return failure{ec::not_allowed, "only its client can commit transaction " +
+                                          id_of(decision.offset) +
+                                          ": wait for that, or roll it back"};
+  } else if (table().undecided().contains(decision.offset)) {
+    return std::nullopt;
+  } else if (const auto& id = table().parts().range_from(decision.offset).part->id;
+             !parts_.is_orphan(id)) {
+    return failure{ec::not_allowed,
+                   id_of(decision.offset) +
+                       " is a part of a transaction: decide all of it, by the receipt " +
+                       to_string(id)};
+  }
+  if (user.empty())
+    return std::nullopt;
+  return failure{ec::not_allowed,
+                 "deciding " + id_of(decision.offset) + " by hand needs the grant manage"};
 }
 
 /// The entry of a decided message may be dropped. The epochs still tell who wrote its place.
@@ -128,9 +158,9 @@ void transaction_handler::list(const undecided_request& request,
   const auto most =
       request.most == 0 ? undecided_per_list_max : std::min(request.most, undecided_per_list_max);
   const auto now = lead.stamp();
-  const auto& all = table().undecided();
   undecided_list found{.next = request.from};
-  for (auto at = all.lower_bound(request.from); at != all.end() && !found.more; ++at) {
+  for (auto at = table().next_undecided(request.from); at && !found.more;
+       at = table().next_undecided(after(at->first))) {
     const auto& [offset, each] = *at;
     const auto age = now - each.prepared;
     if (age < request.older)
@@ -149,10 +179,28 @@ void transaction_handler::list(const undecided_request& request,
 
 // ---- Entries ------------------------------------------------------------------------------------
 
+/// Its entry comes before the one that the call waits for.
+bool transaction_handler::decide_as_operator(const accepted_decision& decision) {
+  const auto ignore = [](const result<transaction_response>&) {};
+  const auto anchor = table().home().all().find(decision.offset);
+  if (anchor != table().home().all().end() && decision.commits)
+    home_.decide({.id = anchor->second.id, .commits = true, .cause = decision_cause::manual},
+                 ignore);
+  else if (anchor != table().home().all().end())
+    home_.roll_back(anchor->second.id, decision_cause::manual, ignore);
+  else if (table().undecided().contains(decision.offset))
+    return false;
+  else
+    parts_.end_orphan(table().parts().range_from(decision.offset).part->id,
+                      decision.commits ? transaction_state::committed
+                                       : transaction_state::rolled_back);
+  return true;
+}
+
 /// Within one entry the first decision to arrive wins, as the first in the log does between them.
 void transaction_handler::gather(call waiting) {
   for (const auto& each : waiting.accepted)
-    if (table().undecided_offsets().contains(each.offset) &&
+    if (table().undecided_offsets().contains(each.offset) && !decide_as_operator(each) &&
         !(each.commits ? rollbacks_ : commits_).contains(each.offset))
       (each.commits ? commits_ : rollbacks_).add(just(each.offset));
   gathered_.push_back(std::move(waiting));

@@ -7,6 +7,7 @@
 #include "net/admin/definitions/rabbitmq.hpp"
 #include "storage/amqp/field_table.hpp"
 #include "storage/amqp/names.hpp"
+#include "storage/model/transaction_records.hpp"
 
 namespace waybill::admin {
 
@@ -178,7 +179,8 @@ std::uint32_t replicas_of(const topic_info& topic) {
 
 definitions definitions_of(const cluster_state& state) {
   definitions all;
-  std::set<std::string> queue_topics, left_out{std::string{access_topic}};
+  std::set<std::string> queue_topics,
+      left_out{std::string{access_topic}, std::string{transactions_topic}};
   for (const auto& each : state.amqp.queues) {
     if (each.exclusive || each.auto_delete || each.name.starts_with("amq.")) {
       left_out.insert(amqp::topic_of(each.vhost, each.name));

@@ -2,6 +2,7 @@
 #include "net/kafka/rules/apis.hpp"
 
 #include <algorithm>
+#include <array>
 
 namespace waybill::kafka {
 
@@ -11,13 +12,13 @@ constexpr std::int16_t never_flexible = INT16_MAX;
 
 constexpr api_info api_table[]{
     // Versions 0 to 2 get an error. Unless they are listed, librdkafka does not compress.
-    {api::produce, "Produce", 0, 9, 9, api_kind::pipelined},
+    {api::produce, "Produce", 0, 12, 9, api_kind::pipelined},
     {api::fetch, "Fetch", 4, 13, 12, api_kind::long_poll},
     {api::list_offsets, "ListOffsets", 1, 7, 6},
     {api::metadata, "Metadata", 0, 12, 9},
     {api::offset_commit, "OffsetCommit", 2, 8, 8, api_kind::pipelined},
     {api::offset_fetch, "OffsetFetch", 1, 8, 6},
-    {api::find_coordinator, "FindCoordinator", 0, 4, 3},
+    {api::find_coordinator, "FindCoordinator", 0, 5, 3},
     {api::join_group, "JoinGroup", 0, 9, 6, api_kind::long_poll},
     {api::heartbeat, "Heartbeat", 0, 4, 4},
     {api::leave_group, "LeaveGroup", 0, 5, 4},
@@ -29,8 +30,12 @@ constexpr api_info api_table[]{
     {api::create_topics, "CreateTopics", 2, 7, 5},
     {api::delete_topics, "DeleteTopics", 1, 6, 4},
     {api::delete_records, "DeleteRecords", 0, 2, 2},
-    {api::init_producer_id, "InitProducerId", 0, 4, 2},
+    {api::init_producer_id, "InitProducerId", 0, 5, 2},
     {api::offset_for_leader_epoch, "OffsetForLeaderEpoch", 0, 4, 4},
+    {api::add_partitions_to_txn, "AddPartitionsToTxn", 0, 3, 3}, // later ones are between brokers
+    {api::add_offsets_to_txn, "AddOffsetsToTxn", 0, 4, 3},
+    {api::end_txn, "EndTxn", 0, 5, 3},
+    {api::txn_offset_commit, "TxnOffsetCommit", 0, 5, 3},
     {api::describe_acls, "DescribeAcls", 0, 3, 2},
     {api::create_acls, "CreateAcls", 0, 3, 2},
     {api::delete_acls, "DeleteAcls", 0, 3, 2},
@@ -42,7 +47,29 @@ constexpr api_info api_table[]{
     {api::incremental_alter_configs, "IncrementalAlterConfigs", 0, 1, 1},
     {api::offset_delete, "OffsetDelete", 0, 0, never_flexible},
     {api::describe_cluster, "DescribeCluster", 0, 1, 0},
-    {api::describe_producers, "DescribeProducers", 0, 0, 0, api_kind::listing}};
+    {api::describe_producers, "DescribeProducers", 0, 0, 0, api_kind::listing},
+    {api::describe_transactions, "DescribeTransactions", 0, 0, 0, api_kind::listing},
+    {api::list_transactions, "ListTransactions", 0, 1, 0, api_kind::listing}};
+
+/// The tagged fields by which clients choose the transactions of KIP-890: the supported features,
+/// the epoch of the finalized ones, and those. Each number here is a varint of one byte.
+void write_features(writer& out) {
+  writer features{{.is_flexible = true}}, epoch{{}};
+  features.count(1);
+  features.text("transaction.version");
+  features.int16(2); // its lowest and its highest level
+  features.int16(2);
+  features.end_struct();
+  epoch.int64(1);
+  const auto listed = features.take();
+  const std::array fields{listed, epoch.take(), listed};
+  out.int8(static_cast<std::int8_t>(fields.size()));
+  for (std::int8_t tag = 0; const auto& each : fields) {
+    out.int8(tag++);
+    out.int8(static_cast<std::int8_t>(each.size()));
+    out.raw(each);
+  }
+}
 
 bool has_listed_version(const request_header& header) {
   return header.info && header.format.version >= header.info->version_min &&
@@ -119,8 +146,11 @@ std::optional<std::string> answer_api_versions(const request_header& header,
     out.end_struct();
   }
   if (out.version() >= 1)
-    out.int32(0); // throttle time
-  out.end_struct();
+    out.int32(0);         // throttle time
+  if (out.version() >= 4) // some older clients cannot skip them
+    write_features(out);
+  else
+    out.end_struct();
   return out.take();
 }
 

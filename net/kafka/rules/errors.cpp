@@ -67,6 +67,8 @@ error produce_error_of(ec code) {
     return error::out_of_order_sequence_number;
   case ec::fenced:
     return error::invalid_producer_epoch;
+  case ec::already_decided:
+    return error::invalid_txn_state;
   default:
     return error_of(code);
   }

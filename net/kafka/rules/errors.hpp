@@ -16,6 +16,7 @@ enum class error : std::int16_t {
   request_timed_out = 7,
   message_too_large = 10,
   offset_metadata_too_large = 12,
+  network_exception = 13, ///< never sent: the connection is closed instead
   coordinator_load_in_progress = 14,
   coordinator_not_available = 15,
   not_coordinator = 16,
@@ -45,8 +46,13 @@ enum class error : std::int16_t {
   policy_violation = 44,
   out_of_order_sequence_number = 45,
   invalid_producer_epoch = 47,
+  invalid_txn_state = 48,
+  invalid_producer_id_mapping = 49,
+  invalid_transaction_timeout = 50,
+  concurrent_transactions = 51,
   transactional_id_authorization_failed = 53,
   security_disabled = 54,
+  operation_not_attempted = 55,
   storage_error = 56,
   sasl_authentication_failed = 58,
   non_empty_group = 68,
@@ -60,7 +66,9 @@ enum class error : std::int16_t {
   group_subscribed_to_topic = 86,
   invalid_record = 87,
   unstable_offset_commit = 88,
+  producer_fenced = 90,
   unknown_topic_id = 100,
+  transactional_id_not_found = 105,
   unsupported_endpoint_type = 115
 };
 

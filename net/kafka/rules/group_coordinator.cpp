@@ -279,6 +279,11 @@ error group_coordinator::admit_commit(const member_identity& from, milliseconds 
   return state_.phase == group_phase::completing ? error::rebalance_in_progress : error::none;
 }
 
+/// Older producers name no member, and rely on their transactional ids for fencing.
+error group_coordinator::admit_hold(const member_identity& from, milliseconds now) {
+  return from.generation < 0 && from.id.empty() ? error::none : hear(from, now);
+}
+
 error group_coordinator::leave(member_identity who, milliseconds now) {
   if (offered_ids_.erase(who.id) > 0)
     return error::none;

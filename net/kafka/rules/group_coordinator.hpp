@@ -61,6 +61,8 @@ public:
   /// A static member may be named by its instance id alone.
   error leave(member_identity who, milliseconds now);
   [[nodiscard]] error admit_commit(const member_identity& from, milliseconds now);
+  /// Likewise, for a commit within a transaction.
+  [[nodiscard]] error admit_hold(const member_identity& from, milliseconds now);
   void tick(milliseconds now);
   /// Answers all waiting requests with `code`.
   void refuse_waiting(error code, milliseconds now);

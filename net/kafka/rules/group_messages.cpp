@@ -1,6 +1,8 @@
 // The fields of the group APIs, version by version.
 #include "net/kafka/rules/group_messages.hpp"
 
+#include "net/kafka/rules/transaction_messages.hpp"
+
 #include <algorithm>
 
 namespace waybill::kafka {
@@ -47,10 +49,10 @@ void read_positions(reader& in, api key, requested_group& group) {
     auto& topic = group.topics.emplace_back(topic_positions{std::string{in.text()}});
     for (auto partitions = in.count(); partitions > 0 && in.good(); --partitions) {
       auto& each = topic.partitions.emplace_back(partition_position{in.int32()});
-      if (key != api::offset_commit)
+      if (key != api::offset_commit && key != api::txn_offset_commit)
         continue;
       each.offset = in.int64();
-      if (in.version() >= 6)
+      if (in.version() >= (key == api::offset_commit ? 6 : 2))
         each.leader_epoch = in.int32();
       each.metadata = in.text();
       in.end_struct();
@@ -99,6 +101,19 @@ void read_offset_fetch(reader& in, group_request& request) {
   }
   if (in.version() >= 7)
     request.requires_stable = in.boolean();
+}
+
+void read_txn_offset_commit(reader& in, group_request& request) {
+  request.transactional_id = in.text();
+  auto& group = read_group_id(in, request);
+  request.producer = read_producer(in);
+  auto& from = request.member.from;
+  from.generation = in.version() >= 3 ? in.int32() : -1;
+  if (in.version() >= 3) {
+    from.id = in.text();
+    from.instance = in.text();
+  }
+  read_positions(in, api::txn_offset_commit, group);
 }
 
 void throttle_since(writer& out, int version) {
@@ -172,6 +187,9 @@ group_request read_group_request(api key, reader& in) {
     if (in.version() <= 4)
       in.int64(); // retention time
     read_positions(in, key, request.groups.front());
+    break;
+  case api::txn_offset_commit:
+    read_txn_offset_commit(in, request);
     break;
   case api::offset_fetch:
     read_offset_fetch(in, request);
@@ -278,6 +296,12 @@ void write_leave_group(writer& out, error code, const std::vector<leaving_member
 void write_offset_commit(writer& out, const requested_group& group) {
   throttle_since(out, 3);
   write_positions(out, api::offset_commit, group);
+  out.end_struct();
+}
+
+void write_txn_offset_commit(writer& out, const requested_group& group) {
+  throttle_since(out, 0);
+  write_positions(out, api::txn_offset_commit, group);
   out.end_struct();
 }
 

@@ -4,6 +4,7 @@
 #include "net/kafka/rules/apis.hpp"
 #include "net/kafka/rules/group_coordinator.hpp"
 #include "storage/kafka/broker_table.hpp"
+#include "storage/model/transaction_records.hpp"
 
 namespace waybill::kafka {
 
@@ -44,6 +45,8 @@ struct group_request {
   std::int8_t key_type = 0;       ///< FindCoordinator: 0 for groups, 1 for transactions
   bool requires_stable = false;   ///< OffsetFetch: the client retries `unstable_offset_commit`
   bool wants_operations = false;  ///< DescribeGroups: those that the client is allowed
+  std::string transactional_id{}; ///< TxnOffsetCommit, like the next
+  transaction_producer producer{};
 
   [[nodiscard]] bool lists(group_phase phase) const;
 };
@@ -67,6 +70,7 @@ void write_sync_group(writer& out, const member_response& synced);
 void write_heartbeat(writer& out, error code);
 void write_leave_group(writer& out, error code, const std::vector<leaving_member>& members);
 void write_offset_commit(writer& out, const requested_group& group);
+void write_txn_offset_commit(writer& out, const requested_group& group);
 void write_offset_fetch(writer& out, const std::vector<requested_group>& groups);
 void write_offset_delete(writer& out, const requested_group& group);
 void write_describe_groups(writer& out, const group_request& request,

@@ -83,8 +83,8 @@ void log_topic::fail(error code) {
 }
 
 produce_message read_produce(reader& in) {
-  const bool is_transactional = in.version() >= 3 && !in.text().empty();
-  produce_message message{in.int16(), std::chrono::milliseconds{in.int32()}};
+  const auto transactional_id = in.version() >= 3 ? in.text() : std::string_view{};
+  produce_message message{in.int16(), std::chrono::milliseconds{in.int32()}, {}, transactional_id};
   message.topics = read_log_topics(in, topic_naming::by_name, [](reader& from, log_partition& to) {
     to.records = from.bytes();
     if (to.records.size() < record_batch_header_bytes)
@@ -94,8 +94,6 @@ produce_message read_produce(reader& in) {
   for (auto& each : message.topics) {
     if (in.version() < 3)
       each.fail(error::unsupported_version);
-    else if (is_transactional)
-      each.fail(error::transactional_id_authorization_failed);
     else if (message.acks < -1 || message.acks > 1)
       each.fail(error::invalid_required_acks);
   }
@@ -189,14 +187,16 @@ std::vector<shared_bytes> write_fetch(writer& out, const fetch_message& message)
 
 log_topics read_list_offsets(reader& in) {
   in.int32(); // a follower's id
-  if (in.version() >= 2)
-    in.int8(); // the isolation level
+  const bool reads_uncommitted = in.version() < 2 || in.int8() == 0;
   auto topics = read_log_topics(in, topic_naming::by_name, [](reader& from, log_partition& to) {
     if (from.version() >= 4)
       to.current_epoch = from.int32();
     to.position = from.int64();
   });
   in.end_struct();
+  for (auto& topic : topics)
+    for (auto& each : topic.partitions)
+      each.reads_uncommitted = reads_uncommitted;
   return topics;
 }
 
@@ -262,25 +262,6 @@ void write_delete_records(writer& out, const log_topics& topics) {
     to.int64(partition.offset);
     to.code(partition.outcome.code);
   });
-  out.end_struct();
-}
-
-std::string_view read_init_producer_id(reader& in) {
-  const auto transactional_id = in.text();
-  in.int32(); // timeout
-  if (in.version() >= 3) {
-    in.int64(); // its former id: it gets a new one
-    in.int16();
-  }
-  in.end_struct();
-  return transactional_id;
-}
-
-void write_init_producer_id(writer& out, error code, std::int64_t producer_id) {
-  out.int32(0); // throttle time
-  out.code(code);
-  out.int64(producer_id);
-  out.int16(code == error::none ? 0 : -1); // the epoch
   out.end_struct();
 }
 

@@ -1,4 +1,4 @@
-// Produce, Fetch, ListOffsets, OffsetForLeaderEpoch, DeleteRecords and InitProducerId. A handler
+// Produce, Fetch, ListOffsets, OffsetForLeaderEpoch and DeleteRecords. A handler
 // fills its results into the request, so a response names every topic and partition in the
 // request's order. After a read, the caller checks `reader::good`.
 #pragma once
@@ -24,6 +24,7 @@ struct log_partition {
   std::vector<shared_bytes> batches{};
   std::int32_t current_epoch = -1; ///< the leader's, as the client knows it
   std::int32_t leader_epoch = -1;  ///< of `offset`
+  bool reads_uncommitted = false;  ///< ListOffsets
 };
 
 struct log_topic {
@@ -39,6 +40,7 @@ struct produce_message {
   std::int16_t acks = 0;
   std::chrono::milliseconds timeout{};
   log_topics topics{};
+  std::string_view transactional_id{};
 };
 /// A batch that must not be published has its `outcome` already.
 [[nodiscard]] produce_message read_produce(reader& in);
@@ -73,9 +75,5 @@ void write_epoch_ends(writer& out, const log_topics& topics);
 
 [[nodiscard]] log_topics read_delete_records(reader& in);
 void write_delete_records(writer& out, const log_topics& topics);
-
-/// @returns the transactional id; empty: none
-[[nodiscard]] std::string_view read_init_producer_id(reader& in);
-void write_init_producer_id(writer& out, error code, std::int64_t producer_id);
 
 } // namespace waybill::kafka

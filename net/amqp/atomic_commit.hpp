@@ -1,0 +1,37 @@
+// Commits a channel's transaction in all of its queues, or in none. On the loop.
+// Source: docs/internals/transactions.md.
+#pragma once
+
+#include "net/amqp/publishing.hpp"
+#include "net/frontend/transaction_plan.hpp"
+
+namespace waybill::amqp {
+
+class atomic_commit {
+public:
+  atomic_commit(channel_scope& scope, std::vector<routed_message> messages,
+                std::vector<frontend::transaction_input> acks);
+
+  /// False if one entry of one partition does it all, or if the cluster has no transactions yet.
+  [[nodiscard]] bool is_needed() const;
+  /// Every message's waiter hears the outcome, except for those that `send_rest` has to send.
+  /// @returns why the channel or the connection closes; none: it is committed
+  [[nodiscard]] task<verdict> run();
+  /// Publishes the messages that `run` has not taken: after it, those for queues in memory.
+  void send_rest();
+
+private:
+  /// The messages of one batch.
+  using batch_members = std::vector<const routed_message*>;
+
+  [[nodiscard]] std::vector<batch_members> batches() const;
+  [[nodiscard]] task<frontend::transaction_report> attempt();
+  /// Treats the messages as a publish would whose queue has gone. @returns false: it has not gone
+  [[nodiscard]] task<bool> leave_out(std::string topic);
+
+  channel_scope& scope_;
+  std::vector<routed_message> messages_;
+  std::vector<frontend::transaction_input> acks_;
+};
+
+} // namespace waybill::amqp
