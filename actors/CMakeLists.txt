@@ -5,7 +5,7 @@ add_library(waybill_rules STATIC
   rules/books_marks.cpp rules/books/chain_walk.cpp rules/books/damage.cpp
   rules/books/history.cpp rules/books/ledger.cpp rules/books/lost_list.cpp
   rules/books/message_filter.cpp rules/books/outcomes.cpp
-  rules/books/receipts.cpp rules/books/story.cpp rules/books/story_trash.cpp
+  rules/books/receipts.cpp rules/books/story.cpp rules/books/story_transactions.cpp rules/books/story_trash.cpp
   rules/filter/decimal.cpp rules/filter/expression.cpp rules/filter/header_reader.cpp
   rules/filter/parser.cpp rules/filter/tokens.cpp
   rules/links/link_frames.cpp rules/links/link_gathering.cpp rules/links/link_greeting.cpp
@@ -31,7 +31,7 @@ add_library(waybill_rules STATIC
   rules/replication/log_ends.cpp rules/replication/log_match.cpp rules/replication/lost_record.cpp
   rules/replication/partition_record.cpp rules/replication/record_recovery.cpp
   rules/replication/replicated_state.cpp rules/replication/replication.cpp
-  rules/replication/spread.cpp rules/replication/succession.cpp
+  rules/replication/rollback_pager.cpp rules/replication/spread.cpp rules/replication/succession.cpp
   rules/serving/close_desk.cpp
   rules/serving/consumer_desk.cpp rules/serving/courier.cpp rules/serving/desk_context.cpp
   rules/serving/group_desk.cpp rules/serving/history_writer.cpp rules/serving/letter_desk.cpp
@@ -63,7 +63,8 @@ target_link_libraries(waybill_metadata_rules PUBLIC waybill_nouns)
 add_library(waybill_shipping STATIC
   rules/backup/archive_format.cpp rules/backup/archived_receipts.cpp
   rules/backup/backup_notes.cpp rules/backup/base_index.cpp rules/backup/catalog.cpp rules/backup/cut.cpp
-  rules/backup/log_serving.cpp rules/backup/replica_builder.cpp rules/backup/restoration.cpp
+  rules/backup/log_serving.cpp rules/backup/replica_builder.cpp rules/backup/named_ends.cpp
+  rules/backup/restoration.cpp
   rules/backup/shipped_log.cpp rules/backup/shipping.cpp)
 target_link_libraries(waybill_shipping PUBLIC waybill_kafka_records waybill_rules waybill_storage)
 
@@ -136,7 +137,7 @@ add_library(waybill_access STATIC
 target_link_libraries(waybill_access PUBLIC waybill_actors PRIVATE waybill_tls OpenSSL::Crypto)
 
 waybill_units(waybill_rules
-  COLD control "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|story_trash|[a-z]+_view)[.]"
+  COLD control "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|story_tra[a-z]+|[a-z]+_view)[.]"
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
   COLD control "/trash_(eviction|reader)[.]|/access/(logins|users)"

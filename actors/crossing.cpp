@@ -50,7 +50,7 @@ constexpr bool is_known(standing::place x) {
   return x >= standing::place::ready && x <= standing::place::undecided;
 }
 constexpr bool is_known(story_step::kind x) {
-  return x >= story_step::kind::received && x <= story_step::kind::restored;
+  return x >= story_step::kind::received && x <= story_step::kind::joined;
 }
 constexpr bool is_known(finding::cause x) {
   return x >= finding::cause::nothing && x <= finding::cause::slow;

@@ -55,7 +55,7 @@
   X(undecided_request, 5)                                                                          \
   X(listed_transaction, 7)                                                                         \
   X(undecided_list, 3)                                                                             \
-  X(transaction_view, 6)                                                                           \
+  X(transaction_view, 7, 6, 6)                                                                     \
   X(transaction_id, 3)                                                                             \
   X(transaction_producer, 2)                                                                       \
   X(listed_part, 2)                                                                                \
@@ -91,7 +91,7 @@
   X(letter_transfer, 2)                                                                            \
   X(replica_finding, 4)                                                                            \
   X(verify_result, 4, 3)                                                                           \
-  X(audited_group, 19, 15)                                                                         \
+  X(audited_group, 20, 15, 19)                                                                     \
   X(audited_partition, 18, 13)                                                                     \
   X(audit_answer, 4)                                                                               \
   X(standing, 3)                                                                                   \

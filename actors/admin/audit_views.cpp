@@ -68,6 +68,10 @@ std::string_view word_of(story_step::kind what) {
     return "trashed";
   case restored:
     return "restored";
+  case held:
+    return "held";
+  case joined:
+    return "joined";
   }
   return "unknown";
 }
@@ -181,6 +185,7 @@ partition_books to_model(const audited_partition& from) {
     group.group = each.group;
     group.expired = each.expired;
     group.overflowed = each.overflowed;
+    group.held = each.held;
     group.balances = each.balances;
     copy_terms(group, each, &tally::count);
     copy_terms(group.sums, each, &tally::sum);

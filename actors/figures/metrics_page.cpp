@@ -118,6 +118,9 @@ private:
          [](const auto& t) { return t.conflicts; });
     each(sums_.undecided, "waybill_transactions_undecided", gauge,
          "Prepared messages that wait for a decision.", [](const auto& u) { return u.messages; });
+    each(sums_.undecided, "waybill_transactions_held", gauge,
+         "Acks and positions that wait for the commit of a transaction.",
+         [](const auto& u) { return u.held; });
     to_.begin("waybill_transactions_oldest_timestamp_seconds", gauge,
               "Prepare time of the oldest undecided message; absent if there is none.");
     for (const auto& [labels, u] : sums_.undecided)

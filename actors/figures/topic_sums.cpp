@@ -42,7 +42,8 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
   group_rows groups;
   for (const auto& each : partitions) {
     if (const auto& view = each.figures->view)
-      undecided += {view->transactions.undecided, view->transactions.oldest};
+      undecided +=
+          {view->transactions.undecided, view->transactions.oldest, view->transactions.held};
     counted += each.figures->counted;
     for (const auto& [name, figures] : each.figures->groups)
       groups[name] += figures;
@@ -69,6 +70,7 @@ void make_one(std::vector<labelled<Figures>>& rows) {
 
 undecided_metrics& undecided_metrics::operator+=(const undecided_metrics& other) noexcept {
   messages += other.messages;
+  held += other.held;
   oldest = earlier_of({oldest, other.oldest});
   return *this;
 }

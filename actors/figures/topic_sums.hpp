@@ -19,6 +19,7 @@ struct labelled {
 struct undecided_metrics {
   std::uint64_t messages = 0;
   wall_time oldest{}; ///< when it was prepared; the clock's epoch: there is none
+  std::uint64_t held = 0;
   undecided_metrics& operator+=(const undecided_metrics& other) noexcept;
 };
 

@@ -77,6 +77,26 @@ result<std::string> changed_batch(std::string_view plain, const interception& an
   return changed;
 }
 
+shared_bytes body_of(const open_producer_call& producer, const publish_request& r,
+                     shared_bytes batch, std::optional<hash128> sent) {
+  publish_body body{r.producer, r.opened, r.number, r.previous, batch.view(), sent};
+  if (producer.name == kafka_producer)
+    body.sent = r.hash;
+  if (r.is_prepared)
+    body.user = producer.transaction_owner;
+  return encode_publish_body(body, std::move(batch));
+}
+
+failure without_leader(const std::string& topic, std::uint32_t partition) {
+  return {ec::not_leader, partition_text(topic, partition) + " has no leader now; try again"};
+}
+
+failure without_answer(const std::string& topic, std::uint32_t partition) {
+  return {ec::not_leader, partition_text(topic, partition) +
+                              " cannot confirm messages now: check that enough of its replicas "
+                              "are in sync, and try again"};
+}
+
 std::optional<failure> bad_opening(const open_producer_call& request, const node_context& node) {
   for (const auto& each : {request.topic, request.name})
     if (!is_valid_name(each))

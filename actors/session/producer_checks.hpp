@@ -43,6 +43,14 @@ enum class batch_kind : std::uint8_t { plain, prepared };
 /// The batch with an interceptor's changes, which must meet the same limits.
 [[nodiscard]] result<std::string> changed_batch(std::string_view plain, const interception& answer,
                                                 batch_kind kind, const net_limits& limits);
+/// The body of the request's entry. @param sent as in `publish_body`
+[[nodiscard]] shared_bytes body_of(const open_producer_call& producer, const publish_request& r,
+                                   shared_bytes batch, std::optional<hash128> sent);
+
+/// Why a partition of a producer is not open.
+[[nodiscard]] failure without_leader(const std::string& topic, std::uint32_t partition);
+[[nodiscard]] failure without_answer(const std::string& topic, std::uint32_t partition);
+
 /// Why no such producer can be opened; none: it can.
 [[nodiscard]] std::optional<failure> bad_opening(const open_producer_call& request,
                                                  const node_context& node);

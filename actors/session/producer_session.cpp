@@ -120,7 +120,7 @@ struct producer_session_state {
     if (!partition.leader) {
       const bool is_told_why = partition.out_of_service || is_known_elsewhere(partition);
       if (is_told_why || !is_whole())
-        not_opened(number, is_told_why ? partition.why : without_leader(number));
+        not_opened(number, is_told_why ? partition.why : without_leader(topic_name(), number));
       return;
     }
     bind(number, partition.leader);
@@ -137,12 +137,12 @@ struct producer_session_state {
     const auto step = next_step({now_of(*self).steady - opening_since, args.producer.wait_max,
                                  is_whole(), std::ranges::any_of(places, &place::open)});
     if (step == opening_step::refuse)
-      return refuse(last_refusal.value_or(without_leader(0)));
+      return refuse(last_refusal.value_or(without_leader(topic_name(), 0)));
     if (step == opening_step::answer) {
       for (std::uint32_t number = 0; number < places.size(); ++number)
         if (!is_settled(places[number]))
-          not_opened(number,
-                     places[number].leader ? without_answer(number) : without_leader(number));
+          not_opened(number, places[number].leader ? without_answer(topic_name(), number)
+                                                   : without_leader(topic_name(), number));
       return answer_if_settled();
     }
     for (std::uint32_t number = 0; found && number < places.size(); ++number)
@@ -174,16 +174,6 @@ struct producer_session_state {
     return true;
   }
 
-  [[nodiscard]] failure without_leader(std::uint32_t number) const {
-    return {ec::not_leader, partition_text(topic_name(), number) + " has no leader now; try again"};
-  }
-
-  [[nodiscard]] failure without_answer(std::uint32_t number) const {
-    return {ec::not_leader, partition_text(topic_name(), number) +
-                                " cannot confirm messages now: check that enough of its replicas "
-                                "are in sync, and try again"};
-  }
-
   /// The other partitions are open all the same, and the client asks for this one again.
   void not_opened(std::uint32_t number, const failure& why) {
     places[number].leader = partition_leader_actor{};
@@ -201,7 +191,7 @@ struct producer_session_state {
       places[number].leader = partition_leader_actor{}; // the leader is looked up again
       return;
     }
-    not_opened(number, without_leader(number));
+    not_opened(number, without_leader(topic_name(), number));
     answer_if_settled();
   }
 
@@ -342,18 +332,8 @@ struct producer_session_state {
     unanswered.emplace(request.question, std::move(waiting));
     if (interceptor)
       return offer(partition, std::move(request), batch);
-    request.body = body_of(request, std::move(batch), std::nullopt);
+    request.body = body_of(args.producer, request, std::move(batch), std::nullopt);
     pass_on(places[partition], std::move(request));
-  }
-
-  [[nodiscard]] shared_bytes body_of(const publish_request& r, shared_bytes batch,
-                                     std::optional<hash128> sent) const {
-    publish_body body{r.producer, r.opened, r.number, r.previous, batch.view(), sent};
-    if (is_kafka())
-      body.sent = r.hash;
-    if (r.is_prepared)
-      body.user = args.producer.transaction_owner;
-    return encode_publish_body(body, std::move(batch));
   }
 
   void pass_on(const place& to, publish_request request) {
@@ -448,7 +428,7 @@ struct producer_session_state {
     const auto& answer = *what.answer;
     switch (answer.what) {
     case verdict::accept:
-      what.request.body = body_of(what.request, what.batch, std::nullopt);
+      what.request.body = body_of(args.producer, what.request, what.batch, std::nullopt);
       return {ec::none, {}};
     case verdict::reject:
       return rejected_by(*interceptor, topic_name(),
@@ -461,7 +441,8 @@ struct producer_session_state {
     auto changed = changed_batch(what.plain.view(), answer, kind, limits);
     if (!changed)
       return bad_change(*interceptor, topic_name(), changed.error());
-    what.request.body = body_of(what.request, shared_bytes{*std::move(changed)}, what.request.hash);
+    what.request.body =
+        body_of(args.producer, what.request, shared_bytes{*std::move(changed)}, what.request.hash);
     return {ec::none, {}};
   }
 
@@ -500,7 +481,7 @@ struct producer_session_state {
         continue;
       }
       if (opening) {
-        not_opened(number, without_leader(number));
+        not_opened(number, without_leader(topic_name(), number));
         answer_if_settled();
         continue;
       }

@@ -126,7 +126,9 @@ std::string step_text(const trace_step& s) {
       {"filtered", "filtered: it does not match the group's filter"},
       {"prepared", "prepared: no group gets it before its transaction is committed"},
       {"released", "its transaction was committed"},
-      {"rolled-back", "its transaction was rolled back"},
+      {"rolled-back", "its transaction was rolled back{reason}"},
+      {"held", "its ack waits for the commit of transaction {id}"},
+      {"joined", "{id} joined the transaction"},
       {"restored", "restored from the trash"}};
   if (s.what == "trashed")
     return "in the trash until " + iso_time(s.until) + " (" + traced_words(s.reason) +

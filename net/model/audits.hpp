@@ -30,6 +30,7 @@ struct group_books {
   group_sums sums;
   std::uint64_t filtered = 0, undecided = 0, rolled_back = 0;
   std::uint64_t overflowed = 0; ///< of all dead letters ever made here
+  std::uint64_t held = 0;       ///< of `leased` and `ready`: a transaction holds their acks
 };
 struct partition_books {
   std::uint32_t partition = 0;

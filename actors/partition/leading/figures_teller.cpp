@@ -161,8 +161,9 @@ partition_figures figures_teller::figures() const {
                groups.counted_groups(),
                leader_.state().senders().count_asked_for(),
                groups.timed_count(),
-               groups.transactions().undecided().size(),
-               groups.transactions().rolled_back().range_count()};
+               std::max(groups.transactions().undecided().size(),
+                        groups.transactions().parts().range_count()),
+               groups.transactions().unpaged_ranges()};
   for (const auto& view : made.view->groups) {
     const auto fill = *leader_.leases().fill_of(view.group);
     auto fullest = made.fill.end() - 4;

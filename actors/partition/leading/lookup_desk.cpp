@@ -9,6 +9,7 @@
 #include "actors/partition/leading/replica_alarms.hpp"
 #include "actors/rules/backup/log_serving.hpp"
 #include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 
@@ -72,10 +73,15 @@ partition_view view_without_store(const leader_scope& scope, leader& lead,
   view.longest_wait = state.longest_wait();
   const auto& table = state.groups().transactions();
   const auto& counts = table.counts();
-  view.transactions = {counts.prepared.count, table.undecided().size(), counts.committed.count,
-                       counts.rolled_back.count, counts.expired.count};
-  if (!table.undecided().empty())
-    view.transactions.oldest = table.undecided().begin()->second.prepared;
+  view.transactions = {counts.prepared.count, table.undecided_offsets().count(),
+                       counts.committed.count, counts.rolled_back.count, counts.expired.count};
+  if (const auto first = table.next_undecided({}))
+    view.transactions.oldest = first->second.prepared;
+  for (const auto& [id, part] : table.parts().all()) {
+    view.transactions.held += part.positions.size();
+    for (const auto& each : part.acks)
+      view.transactions.held += tally_of(each.messages).count;
+  }
   view.groups = lead.leases().views(groups);
   for (auto& each : view.groups) {
     if (each.policy.kind == group_kind::offsets)
@@ -152,9 +158,11 @@ caf::result<browsed_ptr> lookup_desk::browse(const browse_wish& wish) const {
 }
 
 /// Adds what only the leader knows of the messages.
-browsed_ptr lookup_desk::with_groups(browsed_messages found, const browse_wish& wish) const {
+result<browsed_ptr> lookup_desk::with_groups(browsed_messages found,
+                                             const browse_wish& wish) const {
   const auto& groups = leader_.state().groups();
-  add_outcomes(found, groups.transactions(), wish);
+  if (const auto added = add_outcomes(found, leader_.rollbacks(), wish); !added)
+    return added.error();
   found.settled = groups.settled_by_every_group({found.first, std::max(found.first, found.next)});
   const auto names = groups.group_names();
   found.may_be_unread = !served_.retention().settings().is_off() || names.empty() ||
@@ -200,12 +208,11 @@ caf::result<story_ptr> lookup_desk::trace(message_offset offset) const {
                                         std::to_string(state.next_offset().value) + ": offset " +
                                         std::to_string(offset.value) + " does not exist yet"});
   return ask_auditor<story_ptr>(
-      atom::trace_v,
-      std::make_shared<const story_question>(story_question{
-          scope_.partition, scope_.topic, offset, state.at().index,
-          leader_.leases().standings_of(offset), served_.history().unwritten(),
-          outcome_of(state.groups().transactions(), offset, message_outcome::unknown),
-          state.groups().trash().items_with(offset)}));
+      atom::trace_v, std::make_shared<const story_question>(story_question{
+                         scope_.partition, scope_.topic, offset, state.at().index,
+                         leader_.leases().standings_of(offset), served_.history().unwritten(),
+                         outcome_of(leader_.rollbacks().state_of(offset), message_outcome::unknown),
+                         state.groups().trash().items_with(offset)}));
 }
 
 caf::result<found_messages> lookup_desk::trace(const std::string& key, log_index before,

@@ -26,6 +26,14 @@ std::string as_shell_word(const std::string& text) {
   return word + "'";
 }
 
+/// Without a copy of the message's names, since it is asked in every turn. `max`: there is none.
+wall_time first_prepared(const transaction_table& table) {
+  const auto* const range = table.parts().range_from({}).range;
+  const auto of_parts = range != nullptr ? range->prepared : wall_time::max();
+  return table.undecided().empty() ? of_parts
+                                   : std::min(of_parts, table.undecided().begin()->second.prepared);
+}
+
 } // namespace
 
 transaction_alarms::transaction_alarms(const leader_scope& scope, leader& lead)
@@ -38,8 +46,9 @@ transaction_alarms::transaction_alarms(const leader_scope& scope, leader& lead)
                  alarm_level::warning),
       conflict_(alarms_of(*scope.self), "transaction-conflict", scope.name(),
                 alarm_level::critical),
-      expired_(alarms_of(*scope.self), "transaction-expired", scope.name(), alarm_level::critical) {
-}
+      expired_(alarms_of(*scope.self), "transaction-expired", scope.name(), alarm_level::critical),
+      in_doubt_(alarms_of(*scope.self), "transaction-in-doubt", scope.name(),
+                alarm_level::critical) {}
 
 // ---- Events -------------------------------------------------------------------------------------
 
@@ -48,11 +57,27 @@ void transaction_alarms::applied(const entry& e, const applied_entry& changes, c
     note(expirations_, changes.expired_transactions);
   if (e.kind == entry_kind::retention || (e.kind == entry_kind::decision && expired_.is_raised()))
     look_at_retention();
+  const auto* const record = std::get_if<decision_record>(&changes.record);
+  if (record != nullptr && std::ranges::any_of(record->steps, [this](const transaction_step& each) {
+        return each.action == transaction_action::reset ||
+               (each.action == transaction_action::decide && in_doubt_.is_raised());
+      }))
+    look_at_doubts();
+}
+
+void transaction_alarms::orphans_changed(std::size_t parts) {
+  orphans_ = parts;
+  look_at_doubts();
+}
+
+std::size_t transaction_alarms::undecided_rows() const {
+  return std::max(
+      {table().undecided().size(), table().parts().range_count(), table().home().all().size()});
 }
 
 void transaction_alarms::checkpoints() {
-  undecided_limit_.look(table().undecided().size());
-  ranges_limit_.look(table().rolled_back().range_count());
+  undecided_limit_.look(undecided_rows());
+  ranges_limit_.look(table().unpaged_ranges());
 }
 
 void transaction_alarms::endangered(message_offset below) {
@@ -68,8 +93,8 @@ void transaction_alarms::commit_lost(message_offset offset) {
 }
 
 void transaction_alarms::turned() {
-  undecided_limit_.rose(table().undecided().size());
-  ranges_limit_.rose(table().rolled_back().range_count());
+  undecided_limit_.rose(undecided_rows());
+  ranges_limit_.rose(table().unpaged_ranges());
   look_at_oldest();
   if (pass_time(conflicts_))
     conflict_.take_back(conflict_.subject() + " has refused no commit for an hour");
@@ -97,10 +122,10 @@ bool transaction_alarms::pass_time(recent_events& events) const {
 
 /// Stamps never fall, so the first undecided message is the oldest.
 void transaction_alarms::look_at_oldest() {
-  const auto& all = table().undecided();
+  const auto oldest_prepared = first_prepared(table());
   const auto limit = scope_.node->bounds.delivery.undecided_alarm_after;
-  const bool is_watched = !all.empty() && limit > milliseconds{0};
-  const auto left = is_watched ? all.begin()->second.prepared + limit - leader_.stamp() : limit;
+  const bool is_watched = oldest_prepared != wall_time::max() && limit > milliseconds{0};
+  const auto left = is_watched ? oldest_prepared + limit - leader_.stamp() : limit;
   if (!is_watched || left > milliseconds{0}) {
     if (is_watched)
       leader_.wake_at(leader_.time().steady() + left);
@@ -108,14 +133,27 @@ void transaction_alarms::look_at_oldest() {
       undecided_.take_back(undecided_.subject() + " has no overdue transactions");
     return;
   }
-  const auto& [offset, oldest] = *all.begin();
-  if (std::exchange(reported_, offset) == offset)
+  const auto first = table().next_undecided({});
+  if (!first || std::exchange(reported_, first->first) == first->first)
     return;
+  const auto& [offset, oldest] = *first;
   undecided_.raise(message_id(scope_.topic, scope_.partition.number, offset) + ", transaction " +
                    oldest.name.id + " of the producer group " + oldest.name.group +
                    ", has been undecided since " + iso_time(oldest.prepared) +
                    ": run `waybill transaction list " + scope_.topic + " --group " +
                    as_shell_word(oldest.name.group) + "`");
+}
+
+void transaction_alarms::look_at_doubts() {
+  auto count = orphans_;
+  for (const auto& [anchor, each] : table().home().all())
+    count += each.is_in_doubt ? 1 : 0;
+  if (count > 0)
+    in_doubt_.raise("transactions that wait for an operator in " + in_doubt_.subject() + ": " +
+                    std::to_string(count) + "; run `waybill transaction list " + scope_.topic +
+                    "`");
+  else if (in_doubt_.is_raised())
+    in_doubt_.take_back(in_doubt_.subject() + " has no transaction in doubt");
 }
 
 void transaction_alarms::look_at_retention() {

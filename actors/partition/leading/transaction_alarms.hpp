@@ -25,6 +25,8 @@ private:
   void checkpoints() override;
   void endangered(message_offset below) override;
   void commit_lost(message_offset offset) override;
+  void leads() override { look_at_doubts(); }
+  void orphans_changed(std::size_t parts) override;
   void turned() override;
 
   void note(recent_events& events, std::uint64_t more) const;
@@ -32,6 +34,8 @@ private:
   bool pass_time(recent_events& events) const;
   void look_at_oldest();
   void look_at_retention();
+  void look_at_doubts();
+  [[nodiscard]] std::size_t undecided_rows() const;
   [[nodiscard]] const transaction_table& table() const {
     return leader_.state().groups().transactions();
   }
@@ -39,7 +43,8 @@ private:
   const leader_scope& scope_;
   leader& leader_;
   limit_gauge undecided_limit_, ranges_limit_;
-  standing_alarm undecided_, conflict_, expired_;
+  standing_alarm undecided_, conflict_, expired_, in_doubt_;
+  std::size_t orphans_ = 0;
   std::optional<message_offset> reported_; ///< the message that `undecided_` names
   message_offset endangered_below_;
   recent_events conflicts_, expirations_;

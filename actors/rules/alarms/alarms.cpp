@@ -193,6 +193,10 @@ constexpr std::array kinds{
                "an hour, or with a change of leader.",
                "Find the transaction with `waybill trace`, and publish its message again if the "
                "database has committed. Make the checker race-free (docs/transactions.md)."},
+    alarm_kind{"transaction-in-doubt",
+               "A forced leader or a takeover may have lost the decision about a transaction.",
+               "Find it with `waybill transaction list`. Commit it if `waybill trace` shows a part "
+               "as committed, and otherwise roll it back."},
     alarm_kind{"transaction-expired",
                "Retention will soon roll back undecided messages, or has rolled some back in the "
                "last hour.",

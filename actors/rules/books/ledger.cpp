@@ -30,7 +30,21 @@ offset_ranges undecided_of(const transactions_snapshot& transactions) {
   offset_ranges undecided;
   for (const auto& each : transactions.undecided)
     add_behind(undecided, just(each.first));
-  return undecided;
+  for (const auto& part : transactions.parts.parts)
+    for (const auto& each : part.ranges)
+      undecided.push_back(each.messages);
+  return to_set(std::move(undecided));
+}
+
+/// A message appears once for each transaction that holds its ack.
+std::vector<offset_range> held_acks_of(const transactions_snapshot& transactions,
+                                       const std::string& group) {
+  std::vector<offset_range> held;
+  for (const auto& part : transactions.parts.parts)
+    for (const auto& each : part.acks)
+      if (each.group == group)
+        held.insert(held.end(), each.messages.begin(), each.messages.end());
+  return held;
 }
 
 } // namespace
@@ -134,6 +148,10 @@ void auditor::impl::check_held(const std::string& group, const offset_ranges& ne
       out = to_set(std::move(all));
     }
   }
+  const auto acks = held_acks_of(basis.state.transactions, group);
+  if (tally_of(acks) != tally_of(to_set(acks)))
+    faults.add("group '" + group + "': two transactions hold the ack of one message");
+  books.held = tally_of(common(to_set(acks), needed)).count;
   const auto waiting = without(common(needed, walk.present), out);
   books.undecided = counted(tally_of(common(waiting, undecided)));
   books.ready = counted(tally_of(without(waiting, undecided)));
@@ -155,6 +173,12 @@ void auditor::impl::check_transactions(audited_partition& books) {
   name(common(undecided, rolled_back), "both undecided and rolled back");
   name(without(common(rolled_back, walk.present), walk.prepared),
        "rolled back, but never prepared");
+  for (const auto& each : basis.state.transactions.home.transactions) {
+    const offset_ranges anchor{just(each.id.anchor)};
+    if (common(anchor, undecided).empty() == (each.outcome == transaction_state::undecided) ||
+        common(anchor, rolled_back).empty() == (each.outcome == transaction_state::rolled_back))
+      name(anchor, "the transaction's parts are told another outcome than its anchor has");
+  }
   const auto ended = books.undecided + books.committed + books.rolled_back + books.expired;
   if (books.prepared.count != ended.count)
     faults.add(std::to_string(books.prepared.count) + " messages were prepared, but " +
@@ -298,7 +322,10 @@ std::vector<std::string> differences(const partition_snapshot& leader,
              !same(c.reopened, theirs->reopened) || !same(c.filtered, theirs->filtered) ||
              !same(c.rolled_back, theirs->rolled_back) ||
              !same(c.dropped_unread, theirs->dropped_unread) || c.expired != theirs->expired ||
-             c.overflowed != theirs->overflowed)
+             c.overflowed != theirs->overflowed ||
+             theirs->held != tally_of(common(to_set(held_acks_of(leader.transactions, ours.group)),
+                                             needed_by(ours, leader.next_offset)))
+                                 .count)
       found.push_back("group '" + ours.group + "': its books differ from its leader's");
   }
   for (const auto& theirs : replica.groups)

@@ -27,6 +27,7 @@ struct audited_group {
   tally undecided{};            ///< prepared, and not among `ready` or `delayed`
   tally rolled_back{};          ///< while the group had not settled them
   std::uint64_t overflowed = 0; ///< of all that became dead letters
+  std::uint64_t held = 0;       ///< of `leased` and `ready`: a transaction holds their acks
 };
 struct audited_partition {
   partition_id partition;

@@ -6,6 +6,7 @@
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
 #include "storage/model/request_names.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -42,11 +43,13 @@ story_step::kind rank_of(story_step::kind what) {
   using enum story_step::kind;
   switch (what) {
   case prepared:
+  case joined:
     return received;
   case released:
   case rolled_back:
     return group_created;
   case given_back:
+  case held:
     return delivered;
   case filtered:
     return acked;
@@ -142,7 +145,9 @@ result<void> storyteller::read_published(const struct entry& e) {
     return body.error();
   // The key and the digest of a request over HTTP are its user's alone.
   const bool is_request = is_request_producer(body->producer);
-  story_.producer = is_request ? request_producer : body->producer;
+  story_.producer = is_request                                    ? request_producer
+                    : body->producer.starts_with(anchor_producer) ? transactions_topic
+                                                                  : body->producer;
   story_.number = is_request ? batch_number{1} : body->number;
   tell(e, kind::received).who = story_.producer;
   if (kafka_producer_in(body->producer))
@@ -150,23 +155,7 @@ result<void> storyteller::read_published(const struct entry& e) {
   const auto batch = e.body.slice(body->batch);
   if (auto fine = read_batch_of(e, batch); !fine || e.kind != entry_kind::prepared)
     return fine;
-  return read_prepared(e, batch);
-}
-
-result<void> storyteller::read_prepared(const struct entry& e, const shared_bytes& batch) {
-  const auto plain = plain_batch(batch);
-  if (!plain)
-    return plain.error();
-  const auto names = transactions_of(plain->view());
-  if (!names)
-    return names.error();
-  if (story_.place < names->size()) {
-    story_.transaction_group = (*names)[story_.place].group;
-    story_.transaction_id = (*names)[story_.place].id;
-  }
-  story_.transaction = message_outcome::unknown;
-  tell(e, kind::prepared);
-  return {};
+  return read_prepared(e, *body);
 }
 
 result<void> storyteller::read_batch_of(const struct entry& e, const shared_bytes& batch) {
@@ -195,28 +184,6 @@ result<void> storyteller::read_batch_of(const struct entry& e, const shared_byte
 }
 
 // ---- The message's fate -------------------------------------------------------------------------
-
-/// The first decision wins. If that one was dropped from the log, a later one must not pass for it.
-void storyteller::read(const decision_record& r, const struct entry& e) {
-  if (is_decided_ || (story_.is_there && story_.transaction == message_outcome::plain))
-    return;
-  if (contains(r.committed, asked_.offset) && asked_.outcome != message_outcome::rolled_back) {
-    is_decided_ = true;
-    story_.transaction = message_outcome::committed;
-    tell(e, kind::released);
-  } else if (contains(r.rolled_back, asked_.offset) &&
-             asked_.outcome != message_outcome::committed) {
-    roll_back(e, {});
-  }
-}
-
-void storyteller::roll_back(const struct entry& e, const std::string& reason) {
-  is_decided_ = true;
-  story_.transaction = message_outcome::rolled_back;
-  tell(e, kind::rolled_back).reason = reason;
-  for (auto& [group, of] : parts_)
-    of.is_settled = true;
-}
 
 void storyteller::read(const delivery_record& r, const struct entry& e) {
   for (const auto& changes : r.groups)

@@ -46,9 +46,11 @@ struct story_step {
     filtered,    ///< the group's filter did not match
     prepared,    ///< follows `received`
     released,    ///< its transaction was committed
-    rolled_back, ///< `reason`: `retention`, or empty for a decision
+    rolled_back, ///< `reason`: `retention`, a home's cause, or empty for a client's decision
     trashed,     ///< it is in the trash now, `until`; `reason`: the cause, `who`: the authority
-    restored     ///< from the trash, by `who`
+    restored,    ///< from the trash, by `who`
+    held,        ///< its ack belongs to the transaction whose anchor is `id`
+    joined       ///< of an anchor: the partition `id` takes part
   };
   wall_time at{};
   kind what = kind::received;
@@ -89,7 +91,7 @@ struct story_question {
   log_index last; ///< committed and applied: how far the log is read
   std::vector<standing> groups;
   std::vector<history_record> unwritten;
-  /// `outcome_of(table, offset, message_outcome::unknown)`: tells which decision has won.
+  /// `outcome_of(state, message_outcome::unknown)`: tells which decision has won.
   message_outcome outcome = message_outcome::unknown;
   std::vector<trash_label> trash{}; ///< the items that have the message now
 };
@@ -131,7 +133,8 @@ private:
   void read(const transfer_record& r, const struct entry& e);
   void read(const history_record& r, const struct entry& e);
   void read(const decision_record& r, const struct entry& e);
-  [[nodiscard]] result<void> read_prepared(const struct entry& e, const shared_bytes& batch);
+  [[nodiscard]] result<void> read_prepared(const struct entry& e, const publish_body& body);
+  void read(const transaction_step& step, const struct entry& e);
   void roll_back(const struct entry& e, const std::string& reason);
   [[nodiscard]] std::uint32_t attempt_held(const std::string& group) const;
   void settle(part& of, const group_changes& changes, const struct entry& e);

@@ -14,6 +14,7 @@ struct transaction_view {
   std::uint64_t prepared = 0, undecided = 0, committed = 0, rolled_back = 0;
   std::uint64_t expired = 0; ///< rolled back by retention
   wall_time oldest{};        ///< when the oldest undecided one was prepared; the epoch: none is
+  std::uint64_t held = 0;    ///< acks and positions that transactions hold now
   friend bool operator==(const transaction_view&, const transaction_view&) = default;
 };
 

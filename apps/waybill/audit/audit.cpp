@@ -96,6 +96,8 @@ std::string rest_of(const group_books& g) {
   add(g.skipped, "skipped");
   add(g.dropped_unread, "dropped unread");
   add(g.reopened, "reopened");
+  if (g.held > 0)
+    text += " (" + grouped(g.held) + " held by transactions)";
   if (g.expired > 0)
     text += " (" + grouped(g.expired) + " had expired)";
   if (g.overflowed > 0)

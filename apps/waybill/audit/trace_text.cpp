@@ -5,6 +5,7 @@
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/browsing.hpp"
+#include "storage/model/transaction_records.hpp"
 
 #include <algorithm>
 
@@ -20,8 +21,9 @@ std::string heading(const message_trace& t) {
     text += ", key " + traced_name(t.key);
   if (t.producer.empty())
     return text;
-  text +=
-      ", in batch " + std::to_string(t.number.value) + " of producer " + traced_name(t.producer);
+  text += t.producer == transactions_topic ? ", in a transaction's batch"
+                                           : ", in batch " + std::to_string(t.number.value) +
+                                                 " of producer " + traced_name(t.producer);
   if (t.messages > 1)
     text += " (" + std::to_string(t.place + 1) + " of " + std::to_string(t.messages) + ")";
   return text + ", log entry " + std::to_string(t.entry.index.value) + " of leader epoch " +
@@ -63,7 +65,10 @@ std::string trace_text(std::string_view topic, std::uint32_t partition, const me
   add(message_id(topic, partition, t.offset) + ": " + heading(t));
   if (!t.came_from.empty())
     add("It was dead letter " + traced_words(t.came_from) + " before.");
-  if (!t.transaction_group.empty())
+  if (t.transaction_group == transactions_topic)
+    add("Transaction" + (t.transaction_id.empty() ? "" : " " + traced_words(t.transaction_id)) +
+        ": " + admin::transaction_text(t.transaction) + ".");
+  else if (!t.transaction_group.empty())
     add("Transaction " + traced_name(t.transaction_group) + "/" + traced_name(t.transaction_id) +
         ": " + admin::transaction_text(t.transaction) + ".");
   else if (t.transaction != transaction_state::committed)

@@ -6,6 +6,7 @@
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/group/backlog.hpp"
 #include "net/admin/requests.hpp"
+#include "storage/model/transaction_records.hpp"
 
 #include <unistd.h>
 
@@ -45,13 +46,19 @@ status list_undecided(context& c, const transaction_list_settings& s) {
       print(c.json_wanted ? json_line(transaction_json(each)) : to_string(each.receipt) + "\n");
     return true;
   };
-  list_transactions(depot, s, show, [&](std::uint32_t partition, const failure& why) {
+  const auto missing = [&](std::uint32_t partition, const failure& why) {
     is_complete = false;
     report_error(c, to_string(why.code),
                  sentence("The transactions of " + partition_text(s.topic, partition) +
                           " cannot be listed: " + why.detail),
                  retry_can_help(why.code));
-  });
+  };
+  try {
+    list_transactions(depot, s, show, missing);
+  } catch (const client_error& error) { // the first transaction creates that topic
+    if (s.topic != transactions_topic || error.code() != ec::unknown_topic)
+      throw;
+  }
   if (is_table && (!t.empty() || is_complete))
     print(t.empty() ? "No undecided transactions.\n" : t.text());
   if (is_table && count > most)
@@ -130,7 +137,11 @@ status decide_receipts(context& c, const std::vector<std::string>& receipts, dec
 void add_transaction_list_command(command_spec& transaction, context& c) {
   auto s = std::make_shared<transaction_list_settings>();
   auto* command = transaction.add_subcommand("list", "List undecided messages with their age");
-  command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
+  s->topic = transactions_topic;
+  command
+      ->add_option("TOPIC", s->topic,
+                   "The topic; omit it for the running transactions across partitions")
+      ->check(name_of_something());
   add_arguments(*command, list_transactions_arguments(*s));
   command->add_option("-n,--max", s->max, "List at most N (1,000 in a table, otherwise all)")
       ->type_name("N")

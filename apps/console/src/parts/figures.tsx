@@ -250,7 +250,8 @@ export function Advice({ text }: { text: string }) {
 export function SubjectLink({ alarm }: { alarm: Schema["AlarmRow"] }) {
   const [, topic, group] = /([\w.-]+)#\d+(?:, group ([\w.-]+))?/.exec(alarm.subject) ?? [];
   if (!topic) return null;
-  if (alarm.alarm === "transaction-undecided") return <a href={linkTo("transactions", { topic })}>{topic}</a>;
+  if (alarm.alarm === "transaction-undecided" || alarm.alarm === "transaction-in-doubt")
+    return <a href={linkTo("transactions", { topic })}>{topic}</a>;
   const place = { topic, group: group ?? "", queue: alarm.queue, vhost: alarm.vhost };
   const screen = !group ? "topic" : alarm.alarm.includes("letters") ? "letters" : "group";
   return (

@@ -49,6 +49,7 @@ function GroupEquation({ books }: { books: Row["groups"][number] }) {
       <State tone={books.balances ? "good" : "bad"}>
         {books.group}: arrived {number(books.arrived)}
         {books.reopened > 0 && ` + reopened ${number(books.reopened)}`} = {terms.join(" + ")}
+        {books.held > 0 && ` (${number(books.held)} held by transactions)`}
         {!books.balances && " does not add up"}
       </State>
     </p>

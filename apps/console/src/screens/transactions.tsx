@@ -16,6 +16,13 @@ type Row = Schema["Transaction"];
 
 const refreshMs = 5000;
 
+/** Each message of this topic stands for a transaction across partitions. Their parts have it as their group. */
+const homes = "waybill.transactions";
+
+const wholeAdvice =
+  "This decides a transaction in all of its partitions. Only one that is in doubt can be committed by hand.";
+const partAdvice = "This decides a part of a transaction, which is possible only if the transaction itself is lost.";
+
 const decisions = {
   commit: {
     label: "Commit",
@@ -37,7 +44,9 @@ interface DecisionProps {
 }
 
 function Decision({ topic, row, kind, decided }: DecisionProps) {
-  const { label, done, advice } = decisions[kind];
+  const { label, done } = decisions[kind];
+  const across = topic === homes ? wholeAdvice : row.group === homes && partAdvice;
+  const advice = across || decisions[kind].advice;
   const run = async () => {
     await send("post", `/v1/topics/{topic}/transactions/${kind}`, { topic }, { receipts: [row.receipt] });
     decided(`${row.message} is ${done}.`);
@@ -47,7 +56,7 @@ function Decision({ topic, row, kind, decided }: DecisionProps) {
       label={label}
       title={`${label} ${row.message}`}
       verb={label}
-      whyNot={whyNot("publish", { topic })}
+      whyNot={whyNot(across ? "manage" : "publish", { topic })}
       run={run}
     >
       <Facts of={{ "Producer group": <Foreign text={row.group} />, Id: <Bytes of={bytesIn(row, "id")} /> }} />
@@ -56,10 +65,15 @@ function Decision({ topic, row, kind, decided }: DecisionProps) {
   );
 }
 
+function TransactionId({ row }: { row: Row }) {
+  const anchor = row.group === homes && /^waybill\.transactions\/\d+\/\d+(?=@)/.exec(row.id ?? "")?.[0];
+  return anchor ? <MessageLink id={anchor} /> : <Bytes of={bytesIn(row, "id")} />;
+}
+
 const columnsOf = (topic: string, decided: DecisionProps["decided"]): Column<Row>[] => [
   { title: "Message", cell: (row) => <MessageLink id={row.message} /> },
   { title: "Producer group", cell: (row) => <Foreign text={row.group} /> },
-  { title: "Id", look: "wide", cell: (row) => <Bytes of={bytesIn(row, "id")} /> },
+  { title: "Id", look: "wide", cell: (row) => <TransactionId row={row} /> },
   { title: "User", cell: (row) => <Foreign text={row.user} /> },
   { title: "Prepared", cell: (row) => <Time at={row.prepared} /> },
   { title: "Age", look: "number", cell: (row) => span(row.age_ms) },
