@@ -5,6 +5,9 @@ target_link_libraries(example_producer PRIVATE waybill_client)
 add_executable(example_consumer consumer.cpp)
 target_link_libraries(example_consumer PRIVATE waybill_client)
 
+add_executable(example_transaction transaction.cpp)
+target_link_libraries(example_transaction PRIVATE waybill_client)
+
 # A node with behaviours of its own.
 add_executable(example_own_node own_node.cpp)
 target_link_libraries(example_own_node PRIVATE waybill_node)

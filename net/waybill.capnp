@@ -185,6 +185,8 @@ interface Session {
   # `expiresMs`: of a new group, as in `Policy`.
   # `priority`: the consumer gets messages only while no consumer of a higher priority has credit left.
 
+  transact @76 (transaction :Transaction) -> (outcome :TransactOutcome);
+  # Publishes all of the batches or none, from cluster version 11. Needs the grant `publish` on each topic.
   decide @51 (topic :Text, partition :UInt32, decisions :List(Decision)) -> (outcome :DecideOutcome);
   # Commits or rolls back prepared messages, 1,000 at most, and answers when that is committed. The first decision
   # about a message wins, and repeating it succeeds. This call and the next need the grant `publish`, and concern the
@@ -628,6 +630,44 @@ struct TransactionTotals {
   expired @4 :UInt64;             # rolled back by the topic's retention
 }
 
+struct Transaction {
+  batches @0 :List(TransactionBatch);  # 2,000 at most, and `batchBytesMax` in all. Those of a partition keep their order
+  key @1 :Text;                   # random, for one request at a time, and used again for the next; empty: a repeat may
+                                  # commit a second time
+  number @2 :UInt64;              # rises with each request under the key. A repeat of a commit gets its receipts
+  attempt @3 :UInt64;             # from 1, and rises with each repeat: earlier attempts cannot commit any more
+  digest @4 :UInt64;              # optional, of the content: a repeat with another one is `numberReused`
+  outputsFirst @5 :Bool;          # the leases are used only once the batches are stored, and the answer waits a moment
+                                  # for the messages to become visible: five commits instead of three
+}
+
+struct TransactionBatch {
+  topic @0 :Text;
+  topicId @1 :UInt64;             # else `unknownTopic`; 0: whichever has the name
+  partition @2 :UInt32;
+  batch @3 :Data;                 # as in `Producer.publish`
+}
+
+struct TransactionAck {
+  partition @0 :UInt32;
+  ranges @1 :List(Range);
+}
+
+struct TransactOutcome {
+  # Not a union of `ok` and `error`, because `unknown` is neither: repeat the call with the next `attempt`.
+  state @0 :TransactionState = unknown;  # never `undecided`
+  error @1 :Error;                # the reason, unless it is committed
+  anchor @2 :Text;                # the transaction's own receipt; empty: it has not begun
+  receipts @3 :List(BatchReceipt);  # of a commit: one for each batch
+  repeated @4 :Bool;              # an earlier attempt has committed it
+  usedLeases @5 :Bool;            # by this attempt, so that a rollback counts as a failed delivery. Otherwise they go on
+}
+
+struct BatchReceipt {
+  firstOffset @0 :UInt64;         # as in PublishOutcome
+  entry @1 :Position;
+}
+
 struct PublishOutcome {
   union {
     ok :group {
@@ -734,6 +774,9 @@ interface Subscription {
   take @6 () -> (outcome :TakeOutcome);
   # One ready message, whatever the credit, or the word that no partition has one. The message goes to the receiver
   # like any other, perhaps after this answer. One call at a time.
+  transact @7 (transaction :Transaction, acks :List(TransactionAck)) -> (outcome :TransactOutcome);
+  # As `Session.transact`, and acknowledges these messages exactly if it commits. 10,000 ranges at most, in all. A
+  # repeat may go to a later subscription.
 }
 
 struct TakeOutcome {
@@ -1243,6 +1286,7 @@ struct GroupBooks {
   undecided @17 :UInt64;
   rolledBack @18 :UInt64;
   overflowed @19 :UInt64;         # of all that ever became dead letters: those beyond the length limit
+  held @20 :UInt64;               # of `leased` and `ready`: a transaction holds their acks
 }
 
 struct GroupSums {

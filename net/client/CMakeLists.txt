@@ -6,7 +6,7 @@ add_library(waybill_client STATIC
   consume.cpp consumer_idle.cpp consumer_take.cpp waiting.cpp
   client.cpp own_books.cpp replace_file.cpp admin.cpp admin_call.cpp alarm_teller.cpp dead_letters.cpp receipts.cpp
   browse.cpp check_back.cpp transactions.cpp credentials.cpp link_login.cpp
-  node_directory.cpp node_search.cpp)
+  node_directory.cpp node_search.cpp consumer_transact.cpp transact.cpp transact_attempt.cpp)
 # The kernel's header for TCP, which knows more, and the library's exclude each other.
 set_source_files_properties(traffic.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(waybill_client
@@ -14,4 +14,4 @@ target_link_libraries(waybill_client
   PRIVATE waybill_tls waybill_wire waybill_format CapnProto::capnp-rpc CapnProto::kj-async)
 waybill_units(waybill_client
   HOT messages "^(batch|kept_messages|local_queue|own_books|producer|wire_values)"
-  HOT messages "^(consume|core|link[.]|node_links|traffic)")
+  HOT messages "^(consume|core|link[.]|node_links|traffic|transact[._])")

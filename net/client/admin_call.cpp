@@ -204,15 +204,19 @@ model::call_outcome run_call(const std::shared_ptr<core>& owner, const char* nam
 
 } // namespace
 
+model::call_outcome send_call(const std::shared_ptr<core>& owner,
+                              const model::any_request& request) {
+  return run_call(owner, request.call->method, [request](wire::Session::Client session) {
+    return send_request(kj::mv(session), request);
+  });
+}
+
 } // namespace waybill::client_parts
 
 namespace waybill {
 
 model::call_outcome client::send(const model::any_request& request) {
-  return client_parts::run_call(impl_->core, request.call->method,
-                                [request](wire::Session::Client session) {
-                                  return client_parts::send_request(kj::mv(session), request);
-                                });
+  return client_parts::send_call(impl_->core, request);
 }
 
 std::vector<std::shared_ptr<void>>

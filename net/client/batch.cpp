@@ -2,8 +2,10 @@
 // checked.
 #include "net/client/batch.hpp"
 
+#include "net/client/link.hpp"
 #include "storage/format.capnp.h"
 #include "storage/model/assert.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <capnp/serialize.h>
 #include <kj/debug.h>
@@ -74,9 +76,52 @@ void write_times(format::MessageTimes::Builder to, unsigned position,
     to.setTtlMs(static_cast<std::uint64_t>(from.time_to_live->count()));
 }
 
-unsigned count_timed(const outgoing_batch& b) {
-  return static_cast<unsigned>(
-      std::ranges::count_if(b.messages, [](const auto& each) { return each.message.has_times(); }));
+const outgoing_message& content_of(const pending_message& m) { return m.message; }
+const outgoing_message& content_of(const outgoing_message* m) { return *m; }
+
+template <class Messages>
+unsigned count_timed(const Messages& messages) {
+  return static_cast<unsigned>(std::ranges::count_if(
+      messages, [](const auto& each) { return content_of(each).has_times(); }));
+}
+
+template <class Messages>
+std::size_t flat_bytes(const Messages& messages, std::size_t words) {
+  const auto timed = count_timed(messages);
+  return (words - (timed > 0 ? timed - 1 : 0) * words_of_tag) * word_bytes; // times share one tag
+}
+
+template <class Messages>
+void write_flat(const Messages& messages, const std::vector<transaction_name>& transactions,
+                kj::ArrayPtr<kj::byte> into) {
+  const auto timed = count_timed(messages);
+  const auto words = into.size() / word_bytes;
+  auto flat = kj::arrayPtr(reinterpret_cast<capnp::word*>(into.begin()), words);
+  capnp::FlatMessageBuilder builder{flat.slice(1, words)};
+  if (!transactions.empty())
+    builder.initRoot<format::PreparedBatch>();
+  auto batch = builder.getRoot<format::Batch>();
+  auto list = batch.initMessages(static_cast<unsigned>(messages.size()));
+  for (unsigned i = 0; i < list.size(); ++i)
+    write_message(list[i], content_of(messages[i]));
+  if (timed > 0) {
+    auto times = batch.initTimes(timed);
+    for (unsigned i = 0, next = 0; next < timed; ++i)
+      if (content_of(messages[i]).has_times())
+        write_times(times[next++], i, content_of(messages[i]));
+  }
+  if (!transactions.empty()) {
+    auto names = builder.getRoot<format::PreparedBatch>().initTransactions(list.size());
+    for (unsigned i = 0; i < names.size(); ++i) {
+      const auto& [group, id] = transactions[i];
+      names[i].setGroup(capnp::Text::Reader(group.c_str(), group.size()));
+      names[i].setId(capnp::Text::Reader(id.c_str(), id.size()));
+    }
+  }
+  builder.requireFilled();
+  // The table of segments: one of them (its count less one is 0), and its size in words.
+  const auto size = static_cast<std::uint32_t>(words - 1);
+  std::memcpy(into.begin() + sizeof size, &size, sizeof size);
 }
 
 read_message read(format::Message::Reader from) {
@@ -186,41 +231,38 @@ std::size_t words_of(const transaction_name& name) {
   return 2 + words_for(name.group.size() + 1) + words_for(name.id.size() + 1);
 }
 
-std::size_t encoded_bytes(const outgoing_batch& b) {
-  const auto timed = count_timed(b);
-  return (b.words - (timed > 0 ? timed - 1 : 0) * words_of_tag) * word_bytes; // times share one tag
+std::optional<failure> objection_to_message(const outgoing_message& m, std::size_t bytes,
+                                            const node_limits& limits) {
+  if (bytes > limits.message_bytes_max)
+    return failure{ec::message_too_large, "a message of " + std::to_string(bytes) +
+                                              " bytes is larger than the node accepts (" +
+                                              std::to_string(limits.message_bytes_max) + ")"};
+  if (m.body.size() > message_body_bytes_max)
+    return failure{ec::message_too_large, "a body of " + std::to_string(m.body.size()) +
+                                              " bytes is larger than any node accepts (16 MiB)"};
+  // Otherwise the node would refuse the whole batch because of this message.
+  if (m.has_times())
+    if (const auto why = objection_to({m.deliver_at, m.delay, m.expires, m.time_to_live}))
+      return failure{ec::bad_argument, "a message has " + *why};
+  const auto words = empty_batch_words + words_of(m);
+  if (words * sizeof(capnp::word) > limits.batch_bytes_max)
+    return failure{ec::batch_too_large,
+                   "a message with so many headers makes a batch larger than the node accepts (" +
+                       std::to_string(limits.batch_bytes_max) + " bytes)"};
+  return std::nullopt;
 }
 
+std::size_t encoded_bytes(const outgoing_batch& b) { return flat_bytes(b.messages, b.words); }
+
 void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into) {
-  const auto& messages = b.messages;
-  const auto timed = count_timed(b);
-  const auto words = into.size() / word_bytes;
-  auto flat = kj::arrayPtr(reinterpret_cast<capnp::word*>(into.begin()), words);
-  capnp::FlatMessageBuilder builder{flat.slice(1, words)};
-  if (!b.transactions.empty())
-    builder.initRoot<format::PreparedBatch>();
-  auto batch = builder.getRoot<format::Batch>();
-  auto list = batch.initMessages(static_cast<unsigned>(messages.size()));
-  for (unsigned i = 0; i < list.size(); ++i)
-    write_message(list[i], messages[i].message);
-  if (timed > 0) {
-    auto times = batch.initTimes(timed);
-    for (unsigned i = 0, next = 0; next < timed; ++i)
-      if (messages[i].message.has_times())
-        write_times(times[next++], i, messages[i].message);
-  }
-  if (!b.transactions.empty()) {
-    auto names = builder.getRoot<format::PreparedBatch>().initTransactions(list.size());
-    for (unsigned i = 0; i < names.size(); ++i) {
-      const auto& [group, id] = b.transactions[i];
-      names[i].setGroup(capnp::Text::Reader(group.c_str(), group.size()));
-      names[i].setId(capnp::Text::Reader(id.c_str(), id.size()));
-    }
-  }
-  builder.requireFilled();
-  // The table of segments: one of them (its count less one is 0), and its size in words.
-  const auto size = static_cast<std::uint32_t>(words - 1);
-  std::memcpy(into.begin() + sizeof size, &size, sizeof size);
+  write_flat(b.messages, b.transactions, into);
+}
+
+std::string encode_messages(const std::vector<const outgoing_message*>& messages,
+                            std::size_t words) {
+  std::string bytes(flat_bytes(messages, words), '\0');
+  write_flat(messages, {}, kj::arrayPtr(bytes.data(), bytes.size()).asBytes());
+  return bytes;
 }
 
 std::optional<std::string> compress_batch(const outgoing_batch& b, batch_compressor& with) {

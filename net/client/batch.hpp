@@ -16,6 +16,8 @@
 
 namespace waybill::client_parts {
 
+struct node_limits;
+
 using message_done = std::function<void(result<receipt>, outgoing_message)>;
 using batch_done = std::function<void(result<std::vector<receipt>>)>;
 
@@ -65,10 +67,16 @@ inline constexpr std::size_t empty_batch_words = 5;
 /// Words that a prepared message adds for its name, and those that the list of names adds.
 [[nodiscard]] std::size_t words_of(const transaction_name& name);
 inline constexpr std::size_t empty_names_words = 2;
+/// Why the node would refuse any batch with this message. @param bytes its `bytes_of`
+[[nodiscard]] std::optional<failure>
+objection_to_message(const outgoing_message& m, std::size_t bytes, const node_limits& limits);
 /// The size of the batch as one flat array of one segment.
 [[nodiscard]] std::size_t encoded_bytes(const outgoing_batch& b);
 /// Writes that array. @pre `into` has its size, holds zeros, and is aligned to a word
 void encode_batch(const outgoing_batch& b, kj::ArrayPtr<kj::byte> into);
+/// That array, of messages that stay their owner's. @param words as in `outgoing_batch`
+[[nodiscard]] std::string encode_messages(const std::vector<const outgoing_message*>& messages,
+                                          std::size_t words);
 /// None: compressing would not make the batch smaller.
 [[nodiscard]] std::optional<std::string> compress_batch(const outgoing_batch& b,
                                                         batch_compressor& with);

@@ -45,6 +45,10 @@ consumer client::subscribe(const std::string& topic, const std::string& group,
       consumer::impl::open(impl_->core, impl_->line, topic, group, std::move(options))};
 }
 
+transaction_result client::publish_atomically(const std::vector<topic_message>& outputs) {
+  return client_parts::transact(impl_->core, {}, outputs, {});
+}
+
 std::string broadcast_group(const std::string& group, const std::string& instance) {
   auto name = instance;
   if (name.empty()) {

@@ -303,6 +303,31 @@ struct consume_options {
 [[nodiscard]] std::string broadcast_group(const std::string& group,
                                           const std::string& instance = {});
 
+/// A message that a transaction publishes. Those without a key or partition share one partition.
+struct topic_message {
+  std::string topic;
+  outgoing_message message;
+};
+
+struct transaction_options {
+  /// Uses the leases only once the outputs are stored, so that a refused output, as by a full
+  /// queue, costs the inputs no attempt. Takes five commits instead of three.
+  bool outputs_first = false;
+};
+
+struct [[nodiscard]] transaction_result {
+  /// `committed`, `rolled_back` or `unknown`. Unknown is no failure: all of it may still take
+  /// effect. If not, the inputs are delivered again.
+  transaction_state state = transaction_state::rolled_back;
+  failure why{ec::none, {}};       ///< unless it is committed
+  std::optional<receipt> id{};     ///< the transaction's own; none: no node has reported one
+  std::vector<receipt> receipts{}; ///< of a commit: one for each output, in their order
+  /// After a rollback: the caller still holds the inputs, and must settle them or try again.
+  /// Otherwise they are delivered again, as after a nack.
+  bool holds_inputs = false;
+  [[nodiscard]] bool is_committed() const { return state == transaction_state::committed; }
+};
+
 /// One subscription, settled by hand.
 class consumer {
 public:
@@ -324,6 +349,16 @@ public:
   /// Returns when the ack is committed: the group never sees the message again.
   /// @throws client_error `lease_lost` when another consumer holds the message by now
   void ack_and_wait(const message& m);
+  /// Acknowledges the inputs and publishes the outputs, all or nothing, as in
+  /// `client::publish_atomically`. An input whose lease has ended causes a rollback, `lease_lost`.
+  transaction_result ack_and_publish(std::span<const message> inputs,
+                                     const std::vector<topic_message>& outputs,
+                                     const transaction_options& options = {});
+  transaction_result ack_and_publish(const message& input,
+                                     const std::vector<topic_message>& outputs,
+                                     const transaction_options& options = {}) {
+    return ack_and_publish({&input, 1}, outputs, options);
+  }
   /// The work failed; no delay given: as the group's policy says.
   void nack(const message& m, const std::string& reason,
             std::optional<milliseconds> delay = std::nullopt);
@@ -388,6 +423,16 @@ public:
   std::uint64_t consume_together(const std::string& topic, const std::string& group,
                                  std::uint32_t most, const together_handler& handler,
                                  consume_options options = {});
+  /// As `consume`, but a return acknowledges nothing: `handler` settles the message through the
+  /// consumer, as with `ack_and_publish`, or throws.
+  std::uint64_t
+  consume_manually(const std::string& topic, const std::string& group,
+                   const std::function<void(const message&, waybill::consumer&)>& handler,
+                   const consume_options& options = {});
+  /// Publishes all of the messages or none, within the node's `net.batch-bytes-max`. After a lost
+  /// answer it asks again, for the client's `call_timeout`. Threads may have a transaction each.
+  /// Refusals are results too: `version_unsupported` from an older or unfinalized cluster.
+  transaction_result publish_atomically(const std::vector<topic_message>& outputs);
   /// Decides what producers have left undecided: lists the transactions of a producer group again
   /// and again, asks `checker` about each in the caller's thread, and sends its answers. Several
   /// processes may do so at once. Blocks until `stop`, and outlasts nodes that are away.

@@ -13,6 +13,12 @@
 namespace waybill {
 
 struct client::impl {
+  /// @returns the error that has ended it, or null
+  using consume_loop = std::function<std::exception_ptr(consumer::impl&, waybill::consumer&)>;
+  /// Runs the loop over a new subscription. @returns how many messages were acknowledged
+  std::uint64_t consume(const std::string& topic, const std::string& group, consume_options options,
+                        const consume_loop& run);
+
   std::shared_ptr<client_parts::core> core;
   std::shared_ptr<client_parts::lifeline> line;
   std::mutex mutex;

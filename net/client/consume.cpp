@@ -51,12 +51,15 @@ private:
   std::vector<message> done_;
 };
 
+/// What becomes of a message whose handler has returned.
+enum class on_return : std::uint8_t { ack, nothing };
+
 /// The state that the threads of one `consume` share.
 class work {
 public:
   work(consumer::impl& from, std::uint32_t most, const client::together_handler& handler,
-       const consume_options& options)
-      : from_{from}, most_{most}, handler_{handler}, options_{options} {}
+       const consume_options& options, on_return then)
+      : from_{from}, most_{most}, handler_{handler}, options_{options}, then_{then} {}
 
   /// Each thread's loop. Ends when the `consume` ends.
   void run() noexcept {
@@ -82,9 +85,15 @@ public:
     }
   }
 
-  void rethrow() const {
-    if (trouble_)
-      std::rethrow_exception(trouble_);
+  /// @returns the first error of any thread, or null
+  std::exception_ptr run_threads() {
+    {
+      std::vector<std::jthread> others;
+      for (std::uint32_t i = 1; i < options_.threads; ++i)
+        others.emplace_back([this] { run(); });
+      run();
+    }
+    return trouble_;
   }
 
 private:
@@ -148,8 +157,10 @@ private:
     for (std::size_t i = 0; i < taken.size(); ++i)
       if (thrown[i])
         settle_failed(taken[i], thrown[i]);
-      else
+      else if (then_ == on_return::ack)
         done.add(std::move(taken[i]));
+      else
+        from_.end_work(taken[i]);
     done.send_if_due();
   }
 
@@ -172,18 +183,16 @@ private:
   const std::uint32_t most_;
   const client::together_handler& handler_;
   const consume_options& options_;
+  const on_return then_;
   std::atomic<std::uint64_t> started_{0};
   std::atomic<bool> is_done_{false};
   std::mutex mutex_;
   std::exception_ptr trouble_;
 };
 
-} // namespace
-
-std::uint64_t client::consume(const std::string& topic, const std::string& group,
-                              std::function<void(const message&)> handler,
-                              consume_options options) {
-  const auto one = [&](std::span<const message> taken) {
+template <class Handler>
+client::together_handler one_by_one(Handler handler) {
+  return [handler = std::move(handler)](std::span<const message> taken) {
     std::vector<std::exception_ptr> thrown(1);
     try {
       handler(taken[0]);
@@ -192,12 +201,38 @@ std::uint64_t client::consume(const std::string& topic, const std::string& group
     }
     return thrown;
   };
-  return consume_together(topic, group, 1, one, std::move(options));
+}
+
+} // namespace
+
+std::uint64_t client::consume(const std::string& topic, const std::string& group,
+                              std::function<void(const message&)> handler,
+                              consume_options options) {
+  return consume_together(topic, group, 1, one_by_one(std::move(handler)), std::move(options));
 }
 
 std::uint64_t client::consume_together(const std::string& topic, const std::string& group,
                                        std::uint32_t most, const together_handler& handler,
                                        consume_options options) {
+  return impl_->consume(
+      topic, group, options, [most, &handler, &options](consumer::impl& from, waybill::consumer&) {
+        return work{from, std::max(most, 1u), handler, options, on_return::ack}.run_threads();
+      });
+}
+
+std::uint64_t
+client::consume_manually(const std::string& topic, const std::string& group,
+                         const std::function<void(const message&, waybill::consumer&)>& handler,
+                         const consume_options& options) {
+  return impl_->consume(
+      topic, group, options, [&handler, &options](consumer::impl& from, waybill::consumer& handle) {
+        const auto one = one_by_one([&handler, &handle](const message& m) { handler(m, handle); });
+        return work{from, 1, one, options, on_return::nothing}.run_threads();
+      });
+}
+
+std::uint64_t client::impl::consume(const std::string& topic, const std::string& group,
+                                    consume_options options, const consume_loop& run) {
   if (options.on_request)
     throw client_error{
         {ec::bad_argument,
@@ -210,32 +245,27 @@ std::uint64_t client::consume_together(const std::string& topic, const std::stri
   }
   std::shared_ptr<consumer::impl> from;
   KJ_DEFER({
-    const std::lock_guard lock{impl_->mutex};
-    impl_->consuming.erase(from);
+    const std::lock_guard lock{mutex};
+    consuming.erase(from);
   });
-  consumer::impl::open(impl_->core, impl_->line, topic, group, options, [&](auto begun) {
-    const std::lock_guard lock{impl_->mutex};
+  consumer::impl::open(core, line, topic, group, options, [&](auto begun) {
+    const std::lock_guard lock{mutex};
     from = std::move(begun);
-    impl_->consuming.insert(from); // now: `stop` ends the opening as well
-    if (impl_->is_stopped)
+    consuming.insert(from); // now: `stop` ends the opening as well
+    if (is_stopped)
       from->interrupt();
   });
   // The handle closes the consumer whatever happens here.
   waybill::consumer handle{from};
-  work shared{*from, std::max(most, 1u), handler, options};
-  {
-    std::vector<std::jthread> others;
-    for (std::uint32_t i = 1; i < std::max(options.threads, 1u); ++i)
-      others.emplace_back([&shared] { shared.run(); });
-    shared.run();
-  }
+  const auto trouble = run(*from, handle);
   try {
     handle.close();
   } catch (const client_error&) {
-    shared.rethrow(); // the earlier error is the cause
-    throw;
+    if (!trouble) // else the earlier error is the cause
+      throw;
   }
-  shared.rethrow();
+  if (trouble)
+    std::rethrow_exception(trouble);
   return from->committed();
 }
 

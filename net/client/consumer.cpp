@@ -223,11 +223,15 @@ std::uint64_t consumer::impl::committed() const {
 // That copy leaves the queue, and its lease is let go.
 
 void consumer::impl::forget(const message& m) {
+  queue_.forget(m.partition(), m.offset());
+  release(m);
+}
+
+void consumer::impl::release(const message& m) {
   if (const auto taken = in_hand_.find({m.partition(), m.offset()}); taken != in_hand_.end()) {
     in_hand_bytes_ -= taken->second;
     in_hand_.erase(taken);
   }
-  queue_.forget(m.partition(), m.offset());
   if (worked_on_.erase({m.partition(), m.offset()}) > 0)
     last_message_ = steady_clock::now();
 }

@@ -15,6 +15,7 @@
 #include "net/client/credit_pace.hpp"
 #include "net/client/link.hpp"
 #include "net/client/local_queue.hpp"
+#include "net/client/transact.hpp"
 #include "net/client/wire_values.hpp"
 #include "storage/model/origin.hpp"
 
@@ -62,6 +63,9 @@ struct consumer::impl final : client_parts::link_user, std::enable_shared_from_t
   std::optional<message> take(); ///< consumer_take.cpp
   void ack(const message& m);
   void ack_and_wait(const message& m);
+  transaction_result ack_and_publish(std::span<const message> inputs,
+                                     const std::vector<topic_message>& outputs,
+                                     const transaction_options& options);
   void nack(const message& m, const std::string& reason, std::optional<milliseconds> delay);
   void bury(const message& m, const std::string& reason);
   void extend(const message& m, milliseconds lease);
@@ -128,7 +132,8 @@ private:
   std::optional<message> pop(steady_time now);
   void add_ack(const message& m, std::shared_ptr<std::promise<result<void>>> answer);
   void order(settle_order o);
-  void forget(const message& m); ///< the caller holds the lock
+  void forget(const message& m);  ///< the caller holds the lock
+  void release(const message& m); ///< likewise, but a copy in the queue stays
   void wait_for_acks(std::unique_lock<std::mutex>& lock, steady_time until);
   [[nodiscard]] failure late(const std::string& what) const;
 
@@ -144,6 +149,11 @@ private:
   void take_answered(wire::TakeOutcome::Reader outcome);
   void take_failed(const client_parts::wire_failure& how);
   void stop_awaiting(); ///< the caller holds the lock
+
+  // consumer_transact.cpp
+  void transaction_ended(std::span<const message> inputs,
+                         const client_parts::transaction_acks& acks, transaction_state state);
+  [[nodiscard]] result<client_parts::transaction_acks::route> transaction_route(); ///< the loop
 
   // consumer_ways.cpp: the loop
   void join(client_parts::link& net);

@@ -4,6 +4,7 @@
 #include "net/client/alarm_teller.hpp"
 #include "net/client/link.hpp"
 #include "net/client/node_links.hpp"
+#include "net/client/transact.hpp"
 
 #include <kj/debug.h>
 
@@ -11,6 +12,7 @@
 #include <charconv>
 #include <csignal>
 #include <cstdio>
+#include <random>
 #include <unistd.h>
 
 namespace waybill::client_parts {
@@ -105,7 +107,7 @@ result<std::vector<server_address>> parse_servers(const std::string& text) {
 
 core::core(std::vector<server_address> addresses, client_options chosen, const server_url& url)
     : servers{std::move(addresses)}, options{std::move(chosen)}, shown{options, url},
-      known{options.cluster} {
+      known{options.cluster}, transactions{std::make_shared<transaction_cache>()} {
   if (!signal_.exists())
     throw client_error{
         {ec::internal, "cannot create an event descriptor: the limit of open files is reached"}};
@@ -248,6 +250,16 @@ std::string host_name() {
 }
 
 std::string process_name() { return host_name() + "-" + std::to_string(::getpid()); }
+
+std::uint64_t random_number() {
+  std::random_device source;
+  std::uint64_t drawn = 0;
+  while (drawn == 0) // 0 means no instance
+    drawn = (static_cast<std::uint64_t>(source()) << 32) | source();
+  return drawn;
+}
+
+std::string random_name() { return to_string(hash128{random_number(), random_number()}); }
 
 std::string span_text(steady_clock::duration span) {
   const auto ms = std::chrono::round<milliseconds>(span).count();

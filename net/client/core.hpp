@@ -26,6 +26,7 @@ using steady_time = steady_clock::time_point;
 class alarm_teller;
 class link;
 class node_links;
+class transaction_cache;
 
 struct server_address {
   std::string host;
@@ -70,8 +71,9 @@ public:
 
   const std::vector<server_address> servers;
   const client_options options;
-  credentials shown;    ///< loop only
-  node_directory known; ///< loop only
+  credentials shown;                                     ///< loop only
+  node_directory known;                                  ///< loop only
+  const std::shared_ptr<transaction_cache> transactions; ///< any thread
 
 private:
   friend class lifeline;
@@ -122,10 +124,17 @@ private:
   kj::Promise<void> sleep_ = nullptr;
 };
 
+/// One administrative call, as `client::send`.
+[[nodiscard]] model::call_outcome send_call(const std::shared_ptr<core>& owner,
+                                            const model::any_request& request);
+
 [[nodiscard]] kj::Duration to_kj(steady_clock::duration span);
 [[nodiscard]] std::string host_name();
 /// The host's name and the process id.
 [[nodiscard]] std::string process_name();
+/// Never 0.
+[[nodiscard]] std::uint64_t random_number();
+[[nodiscard]] std::string random_name();
 /// For people: `30 s`, `250 ms`.
 [[nodiscard]] std::string span_text(steady_clock::duration span);
 

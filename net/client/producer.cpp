@@ -6,7 +6,6 @@
 #include "storage/model/records_codec.hpp"
 
 #include <algorithm>
-#include <random>
 #include <utility>
 
 namespace waybill {
@@ -16,6 +15,8 @@ using client_parts::core;
 using client_parts::lifeline;
 using client_parts::message_done;
 using client_parts::outgoing_batch;
+using client_parts::random_name;
+using client_parts::random_number;
 using client_parts::steady_clock;
 
 namespace {
@@ -27,16 +28,6 @@ constexpr std::size_t remnant_part = 8;
 constexpr std::uint32_t half_window_least = 256;
 /// The memory that a waiting message takes beside its content.
 constexpr std::size_t parked_overhead = 256;
-
-std::uint64_t random_number() {
-  std::random_device source;
-  std::uint64_t drawn = 0;
-  while (drawn == 0) // 0 means no instance
-    drawn = (static_cast<std::uint64_t>(source()) << 32) | source();
-  return drawn;
-}
-
-std::string random_name() { return to_string(hash128{random_number(), random_number()}); }
 
 producer_options sane(producer_options o) {
   if (o.name.empty())
@@ -118,23 +109,7 @@ std::optional<failure> producer::impl::objection(const outgoing_message& m,
     return failure{ec::unknown_partition,
                    "topic '" + topic_ + "' has " + std::to_string(lanes_.size()) +
                        " partitions: there is no partition " + std::to_string(*m.partition)};
-  if (bytes > limits_.message_bytes_max)
-    return failure{ec::message_too_large, "a message of " + std::to_string(bytes) +
-                                              " bytes is larger than the node accepts (" +
-                                              std::to_string(limits_.message_bytes_max) + ")"};
-  if (m.body.size() > message_body_bytes_max)
-    return failure{ec::message_too_large, "a body of " + std::to_string(m.body.size()) +
-                                              " bytes is larger than any node accepts (16 MiB)"};
-  // Otherwise the node would refuse the whole batch because of this message.
-  if (m.has_times())
-    if (const auto why = objection_to({m.deliver_at, m.delay, m.expires, m.time_to_live}))
-      return failure{ec::bad_argument, "a message has " + *why};
-  const auto words = client_parts::empty_batch_words + client_parts::words_of(m);
-  if (words * sizeof(capnp::word) > limits_.batch_bytes_max)
-    return failure{ec::batch_too_large,
-                   "a message with so many headers makes a batch larger than the node accepts (" +
-                       std::to_string(limits_.batch_bytes_max) + " bytes)"};
-  return std::nullopt;
+  return client_parts::objection_to_message(m, bytes, limits_);
 }
 
 std::optional<failure> producer::impl::closed_failure() const {

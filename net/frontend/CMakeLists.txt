@@ -12,7 +12,7 @@ waybill_use_precompiled(waybill_actor_bridge caf)
 add_library(waybill_frontend STATIC
   access_topic.cpp admin_client.cpp append.cpp appender.cpp ask.cpp client_context.cpp connection.cpp connection_table.cpp
   custom_protocol.cpp delivery_buffer.cpp listeners.cpp loop.cpp producer.cpp request_publish.cpp request_take.cpp server.cpp
-  home_client.cpp transact.cpp transaction_runner.cpp subscription.cpp user_accounts.cpp user_requests.cpp users.cpp)
+  home_client.cpp request_transact.cpp transact.cpp transaction_runner.cpp subscription.cpp user_accounts.cpp user_requests.cpp users.cpp)
 target_link_libraries(waybill_frontend PUBLIC waybill_model waybill_access waybill_actors waybill_loop waybill_tls)
 # g++ 12 loses track of which kind an answer's variant holds.
 target_compile_options(waybill_frontend PRIVATE -Wno-maybe-uninitialized)

@@ -126,7 +126,8 @@ public:
                                                         subscription_listener& listener,
                                                         callback<result<subscription_info>> then);
   /// Settles leases that have outlived their subscription, whichever node gave them out.
-  /// @param how its kind, span and reason
+  /// @param how its kind, span, reason and transaction. Holds of one borrower in one partition
+  /// share their outcome
   /// @param then gets an outcome for each lease, in their order, within ten seconds of the lookup
   void settle(std::string topic, std::string group, std::vector<detached_lease> leases,
               settle_request how, callback<result<std::vector<settle_outcome>>> then);

@@ -100,6 +100,15 @@ void request_dispatcher::settle(client_login login, request_to_settle request,
   });
 }
 
+void request_dispatcher::transact(client_login login, request_to_transact request,
+                                  std::function<void(transact_report)> handler) {
+  impl_->post([login = std::move(login), request = std::move(request),
+               handler = std::move(handler)](request_scope& scope) mutable {
+    scope.on.spawn(
+        report_to(run_transact(scope, std::move(login), std::move(request)), std::move(handler)));
+  });
+}
+
 void request_dispatcher::ask(client_login login, model::any_request request,
                              model::answer_handler handler) {
   impl_->open(std::move(login), [&is_stopping = impl_->is_stopping, request = std::move(request),

@@ -40,6 +40,9 @@ public:
   /// @param handler gets an outcome for each lease, in their order
   void settle(client_login login, request_to_settle request,
               std::function<void(result<std::vector<settle_outcome>>)> handler);
+  /// The protocol holds the messages in `node_memory::publishes`.
+  void transact(client_login login, request_to_transact request,
+                std::function<void(transact_report)> handler);
   /// One administrative call, without repeats. If it fails because this node stops, the handler is
   /// dropped, so that its caller does not repeat it.
   void ask(client_login login, model::any_request request, model::answer_handler handler);

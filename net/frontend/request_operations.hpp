@@ -1,6 +1,7 @@
 // The steps of the requests that `request_dispatcher` runs. On the loop.
 #pragma once
 
+#include "actors/admin/topic_requests.hpp"
 #include "net/frontend/client_context.hpp"
 #include "net/frontend/requests.hpp"
 
@@ -18,10 +19,15 @@ struct request_scope {
   std::map<std::string, std::weak_ptr<recent_topic>> recent_topics{};
 };
 
+/// The first from `turn` on, round the topic; any, if none has a leader.
+[[nodiscard]] std::uint32_t partition_with_leader(const resolved_topic& topic, std::uint32_t turn);
+
 // `scope` outlives the tasks.
 task<publish_report> run_publish(request_scope& scope, client_login login,
                                  request_to_publish request);
 task<result<take_report>> run_take(request_scope& scope, client_login login,
                                    request_to_take request);
+task<transact_report> run_transact(request_scope& scope, client_login login,
+                                   request_to_transact request);
 
 } // namespace waybill::frontend

@@ -146,14 +146,10 @@ private:
 
   /// A repeat with deduplication finds the same one.
   std::uint32_t home_partition() {
-    const auto& partitions = recent_->topic->partitions;
-    const auto count = static_cast<std::uint32_t>(partitions.size());
-    if (request_.repeats != deduplication::none)
-      return partition_of_key(request_.producer, count);
-    auto next = scope_.next_partition++ % count;
-    for (std::uint32_t tried = 0; tried < count && !partitions[next].has_leader; ++tried)
-      next = (next + 1) % count;
-    return next;
+    const auto& topic = *recent_->topic;
+    if (request_.repeats == deduplication::none)
+      return partition_with_leader(topic, scope_.next_partition++);
+    return partition_of_key(request_.producer, static_cast<std::uint32_t>(topic.partitions.size()));
   }
 
   // ---- Sending
@@ -305,6 +301,14 @@ private:
 };
 
 } // namespace
+
+std::uint32_t partition_with_leader(const resolved_topic& topic, std::uint32_t turn) {
+  const auto count = static_cast<std::uint32_t>(topic.partitions.size());
+  auto next = turn % count;
+  for (std::uint32_t tried = 0; tried < count && !topic.partitions[next].has_leader; ++tried)
+    next = (next + 1) % count;
+  return next;
+}
 
 task<publish_report> run_publish(request_scope& scope, client_login login,
                                  request_to_publish request) {

@@ -3,8 +3,10 @@
 #pragma once
 
 #include "actors/rules/serving/requests.hpp"
+#include "net/frontend/transaction_plan.hpp"
 
 #include <functional>
+#include <map>
 
 namespace waybill::frontend {
 
@@ -92,6 +94,23 @@ struct request_to_settle {
   std::string topic, group;
   std::vector<detached_lease> leases;
   settle_request how; ///< its kind, span and reason
+};
+
+// ---- Transactions -------------------------------------------------------------------------------
+
+struct request_to_transact {
+  /// By topic; each as `request_to_publish::split`.
+  std::map<std::string, decltype(request_to_publish::split)> messages{};
+  /// By topic and group.
+  std::map<std::pair<std::string, std::string>, std::vector<detached_lease>> acks{};
+  std::string key{}; ///< as in `transaction_plan`
+  std::uint64_t digest = 0;
+};
+
+struct transact_report {
+  transaction_report outcome{};
+  /// With their topics, in the order of the outcome's receipts, and without their bytes.
+  std::vector<std::pair<std::string, request_batch>> batches{};
 };
 
 } // namespace waybill::frontend

@@ -1,6 +1,7 @@
 // Leases that have outlived their subscription go from whatever node to their partitions' leaders,
 // which alone know them.
 #include "actors/context.hpp"
+#include "actors/rules/delivery/offset_set.hpp"
 #include "net/frontend/client_context.hpp"
 
 namespace waybill::frontend {
@@ -15,6 +16,10 @@ struct lease_settlement {
   std::vector<settle_outcome> outcomes{};
   std::size_t unanswered = 1;
 
+  void record(const std::vector<std::size_t>& positions, const settle_outcome& outcome) {
+    for (const auto at : positions)
+      outcomes[at] = outcome;
+  }
   void count_answer() {
     if (--unanswered == 0)
       then(std::move(outcomes));
@@ -22,36 +27,56 @@ struct lease_settlement {
 };
 using settlement_ptr = std::shared_ptr<lease_settlement>;
 
+/// The positions of the leases of each request. Holds go together, since each request for one
+/// becomes an entry.
+std::vector<std::vector<std::size_t>> requests_of(const lease_settlement& work) {
+  std::vector<std::vector<std::size_t>> all;
+  std::map<std::pair<std::uint32_t, consumer_id>, std::size_t> holds;
+  for (std::size_t at = 0; at < work.leases.size(); ++at) {
+    const auto& lease = work.leases[at];
+    auto index = all.size();
+    if (work.how.kind == settle_kind::hold)
+      index = holds.try_emplace({lease.partition, lease.borrower}, index).first->second;
+    if (index == all.size())
+      all.emplace_back();
+    all[index].push_back(at);
+  }
+  return all;
+}
+
 /// All requests are under way at once, so that a leader commits them together.
 void ask_leaders(caf::event_based_actor& self, const settlement_ptr& work,
                  const topic_view& topic) {
   work->outcomes.resize(work->leases.size());
-  for (std::size_t at = 0; at < work->leases.size(); ++at) {
-    const auto& lease = work->leases[at];
+  for (const auto& positions : requests_of(*work)) {
+    const auto& lease = work->leases[positions.front()];
+    offset_set messages;
+    for (const auto at : positions)
+      messages.add(just(work->leases[at].offset));
     auto request = work->how;
     request.consumer = lease.borrower;
-    request.ranges = {just(lease.offset)};
-    if (lease.partition >= topic.partitions.size()) {
-      work->outcomes[at].lost = request.ranges; // of a topic that had this name before
+    request.ranges = messages.ranges();
+    if (lease.partition >= topic.partitions.size()) { // of a topic that had this name before
+      work->record(positions, {.lost = request.ranges});
       continue;
     }
     const auto& partition = topic.partitions[lease.partition];
     if (!partition.leader) {
-      work->outcomes[at].why =
-          partition.why.code != ec::none
-              ? partition.why
-              : failure{ec::not_leader, "a partition has no leader; try again"};
+      const auto why = partition.why.code != ec::none
+                           ? partition.why
+                           : failure{ec::not_leader, "a partition has no leader; try again"};
+      work->record(positions, {0, why, {}});
       continue;
     }
     ++work->unanswered;
     self.request(partition.leader, request_timeout, atom::settle_v, work->group, std::move(request))
         .then(
-            [work, at](const settle_outcome& outcome) {
-              work->outcomes[at] = outcome;
+            [work, positions](const settle_outcome& outcome) {
+              work->record(positions, outcome);
               work->count_answer();
             },
-            [work, at](const caf::error& why) {
-              work->outcomes[at].why = to_failure(why);
+            [work, positions](const caf::error& why) {
+              work->record(positions, {0, to_failure(why), {}});
               work->count_answer();
             });
   }

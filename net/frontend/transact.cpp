@@ -46,14 +46,14 @@ std::optional<std::uint64_t> declared_messages(const transaction_plan& plan) {
   return sum;
 }
 
-/// A refusal says nothing about the request's earlier attempts.
+} // namespace
+
 transaction_report refusal_of(const transaction_plan& plan, const failure& why) {
-  if (plan.request.attempt > 1)
+  const auto attempt = plan.request.attempt;
+  if (attempt > 1 || (attempt == 0 && !plan.key.empty() && retry_can_help(why.code)))
     return {transaction_state::unknown, perhaps_applied(why)};
   return {transaction_state::rolled_back, not_applied(why)};
 }
-
-} // namespace
 
 void client_context::transact(transaction_plan plan, callback<transaction_report> then) {
   const auto shared = std::make_shared<transaction_plan>(std::move(plan));

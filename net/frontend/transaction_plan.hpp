@@ -65,4 +65,8 @@ struct transaction_report {
   std::string missing_topic{}; ///< with `unknown_topic`, if it is an output's
 };
 
+/// For a plan that is not run. That says nothing about the request's earlier attempts, so the state
+/// may be `unknown`.
+[[nodiscard]] transaction_report refusal_of(const transaction_plan& plan, const failure& why);
+
 } // namespace waybill::frontend

@@ -1,6 +1,8 @@
 // Writes publishes, deliveries and settles by hand, because they run for every message.
 #include "net/rpc/convert.hpp"
 
+#include "storage/model/transaction_entries.hpp"
+
 namespace waybill::rpc {
 
 namespace {
@@ -50,6 +52,21 @@ void write(wire::TakeOutcome::Builder to, const result<taken_message>& from) {
   ok.setPartition(from->partition);
   ok.setOffset(from->offset->value);
   ok.setReady(from->ready);
+}
+
+void write(wire::TransactOutcome::Builder to, const frontend::transaction_report& from) {
+  to.setState(static_cast<wire::TransactionState>(from.state));
+  if (from.state != transaction_state::committed)
+    write(to.initError(), from.why);
+  if (from.id)
+    to.setAnchor(to_string(*from.id));
+  auto receipts = to.initReceipts(static_cast<kj::uint>(from.receipts.size()));
+  for (kj::uint i = 0; i < receipts.size(); ++i) {
+    receipts[i].setFirstOffset(from.receipts[i].first.value);
+    put(receipts[i].initEntry(), from.receipts[i].entry);
+  }
+  to.setRepeated(from.is_repeated);
+  to.setUsedLeases(from.has_used_leases);
 }
 
 void write(capnp::List<wire::Chunk>::Builder to, const chunk* first) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/rules/serving/requests.hpp"
+#include "net/frontend/transaction_plan.hpp"
 #include "net/wire_codec.hpp"
 
 namespace waybill::rpc {
@@ -11,6 +12,7 @@ inline void write(wire::Error::Builder to, const failure& from) { wire::write_er
 void write(wire::PublishOutcome::Builder to, const result<publish_outcome>& from);
 void write(wire::SettleOutcome::Builder to, const result<settle_outcome>& from);
 void write(wire::TakeOutcome::Builder to, const result<taken_message>& from);
+void write(wire::TransactOutcome::Builder to, const frontend::transaction_report& from);
 /// Fills the list with one delivery's chunks, from `first` on.
 void write(capnp::List<wire::Chunk>::Builder to, const chunk* first);
 [[nodiscard]] std::vector<offset_range> read(capnp::List<wire::Range>::Reader from);

@@ -1,4 +1,4 @@
-// The capabilities of an open producer and of a subscription.
+// The capabilities of an open producer and of a subscription, and transactions.
 #include "net/rpc/opened_services.hpp"
 
 #include "actors/figures/edge_counters.hpp"
@@ -142,11 +142,16 @@ public:
   kj::Promise<void> open(frontend::client_context& client, subscribe_call request,
                          std::function<wire::SubscribeOutcome::Builder()> outcome) {
     pending_reply reply;
+    client_ = client.shared_from_this();
+    topic_ = request.topic;
+    group_ = request.group;
     source_ = client.subscribe(
         std::move(request), {.memory = memory_, .yields_memory = true}, *this,
         reply.with([this, outcome = std::move(outcome)](result<subscription_info>&& opened) {
           if (!opened)
             return write(outcome().initError(), opened.error());
+          topic_id_ = opened->topic;
+          partitions_ = opened->partitions;
           auto ok = outcome().initOk();
           ok.setSubscription(thisCap());
           ok.setStreamTarget(target_.id());
@@ -182,6 +187,15 @@ public:
     pending_reply reply;
     source_->settle(params.getPartition(), std::move(request), answering(context, reply));
     return reply.promise();
+  }
+
+  kj::Promise<void> transact(TransactContext context) override {
+    const auto params = context.getParams();
+    auto answered =
+        serve_transaction(*client_, params.getTransaction(), inputs_of(params.getAcks()),
+                          [context]() mutable { return context.getResults().initOutcome(); });
+    context.releaseParams();
+    return answered;
   }
 
   kj::Promise<void> setCredit(SetCreditContext context) override {
@@ -246,6 +260,38 @@ private:
     return reply.with([context](result<settle_outcome>&& outcome) mutable {
       write(context.getResults().initOutcome(), outcome);
     });
+  }
+
+  [[nodiscard]] result<std::vector<frontend::transaction_input>>
+  inputs_of(capnp::List<wire::TransactionAck>::Reader acks) const {
+    std::vector<frontend::transaction_input> inputs;
+    std::size_t range_count = 0;
+    for (const auto each : acks) {
+      const auto partition = each.getPartition();
+      const auto ranges = each.getRanges();
+      range_count += ranges.size();
+      if (range_count > frontend::settled_ranges_max)
+        return too_many("ranges", frontend::settled_ranges_max);
+      if (partition >= partitions_)
+        return failure{ec::unknown_partition,
+                       partition_text(topic_, partition) + " does not exist"};
+      if (ranges.size() == 0)
+        continue;
+      inputs.push_back(
+          {topic_,
+           group_,
+           {topic_id_, partition},
+           [weak = std::weak_ptr{source_}, partition,
+            messages = read(ranges)](const transaction_id& id, const settle_callback& then) {
+             settle_request request{0, {}, settle_kind::hold, messages};
+             request.transaction = id;
+             if (const auto source = weak.lock(); source && source->is_open())
+               source->settle(partition, std::move(request), then);
+             else
+               then(failure{ec::lease_lost, "the subscription has ended, and its leases with it"});
+           }});
+    }
+    return inputs;
   }
 
   void delivered(std::size_t /*new_chunks*/) override {
@@ -330,13 +376,62 @@ private:
   const call_stream::remote streamed_; ///< the same receiver
   call_stream::target target_{streamed_.over,
                               std::bind_front(&subscription_service::take_frame, this)};
-  std::unique_ptr<frontend::subscription> source_;
+  frontend::client_context::pointer client_;
+  std::string topic_, group_;
+  topic_id topic_id_;
+  std::uint32_t partitions_ = 0;
+  std::shared_ptr<frontend::subscription> source_; ///< transactions refer to it weakly
   std::size_t unanswered_ = 0;
   bool is_probed_ = false; ///< the session must hear of the next answer
   kj::TaskSet calls_{*this};
 };
 
+// ---- Transactions -------------------------------------------------------------------------------
+
+/// Room before a batch would save no copy, because the plan keeps the bytes for another attempt.
+result<std::vector<frontend::transaction_output>>
+outputs_of(capnp::List<wire::TransactionBatch>::Reader batches, const net_limits& limits) {
+  if (batches.size() > frontend::transaction_batches_max)
+    return too_many("batches", frontend::transaction_batches_max);
+  std::vector<frontend::transaction_output> outputs;
+  std::uint64_t bytes = 0;
+  for (const auto each : batches) {
+    const auto chars = each.getBatch().asChars();
+    bytes += chars.size();
+    if (bytes > limits.batch_bytes_max)
+      return failure{ec::batch_too_large, "the transaction is larger than net.batch-bytes-max "
+                                          "allows: put fewer messages into it"};
+    outputs.push_back({read(each.getTopic()), topic_id{each.getTopicId()}, each.getPartition(),
+                       shared_bytes{std::string{chars.begin(), chars.size()}}});
+  }
+  return outputs;
+}
+
 } // namespace
+
+kj::Promise<void> serve_transaction(frontend::client_context& client,
+                                    wire::Transaction::Reader request,
+                                    result<std::vector<frontend::transaction_input>> inputs,
+                                    std::function<wire::TransactOutcome::Builder()> outcome) {
+  using enum frontend::transaction_pace;
+  frontend::transaction_plan plan{
+      .pace = request.getOutputsFirst() ? stepwise : parallel,
+      .key = read(request.getKey()),
+      .request = {request.getNumber(), request.getAttempt(), request.getDigest()}};
+  auto outputs = outputs_of(request.getBatches(), client.node().bounds().net);
+  if (!inputs || !outputs) {
+    write(outcome(), refusal_of(plan, inputs ? outputs.error() : inputs.error()));
+    return kj::READY_NOW;
+  }
+  plan.inputs = *std::move(inputs);
+  plan.outputs = *std::move(outputs);
+  pending_reply reply;
+  client.transact(std::move(plan), reply.with([outcome = std::move(outcome)](
+                                                  const frontend::transaction_report& report) {
+    write(outcome(), report);
+  }));
+  return reply.promise();
+}
 
 kj::Promise<void> serve_producer(frontend::client_context& client, open_producer_call request,
                                  std::shared_ptr<call_stream> calls,

@@ -1,4 +1,4 @@
-// The producers and subscriptions that a session opens for its client. On the loop.
+// The producers, subscriptions and transactions that a session opens for its client. On the loop.
 #pragma once
 
 #include "net/call_stream.hpp"
@@ -17,5 +17,11 @@ serve_producer(frontend::client_context& client, open_producer_call request,
 serve_subscription(frontend::client_context& client, subscribe_call request,
                    wire::Receiver::Client receiver, call_stream::remote streamed,
                    std::function<wire::SubscribeOutcome::Builder()> outcome);
+
+/// Has copied what it needs of `request` on return. @param inputs or why they are refused
+[[nodiscard]] kj::Promise<void>
+serve_transaction(frontend::client_context& client, wire::Transaction::Reader request,
+                  result<std::vector<frontend::transaction_input>> inputs,
+                  std::function<wire::TransactOutcome::Builder()> outcome);
 
 } // namespace waybill::rpc

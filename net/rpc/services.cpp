@@ -78,6 +78,14 @@ public:
                               [context]() mutable { return context.getResults().initOutcome(); });
   }
 
+  kj::Promise<void> transact(TransactContext context) override {
+    auto answered = serve_transaction(
+        *client_, context.getParams().getTransaction(), std::vector<frontend::transaction_input>{},
+        [context]() mutable { return context.getResults().initOutcome(); });
+    context.releaseParams();
+    return answered;
+  }
+
   kj::Promise<void> ping(PingContext) override { return kj::READY_NOW; }
   kj::Promise<void> close(CloseContext) override { return kj::READY_NOW; }
 

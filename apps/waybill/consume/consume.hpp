@@ -23,6 +23,7 @@ struct consume_settings {
   bool no_ack = false;
   std::optional<std::uint32_t> credit;
   std::string exec, worker, post; ///< one at most, and none of them with `sql`
+  std::string output_to;          ///< a topic for the output of `exec`; empty: none
   std::string post_headers;       ///< a file; empty: none
   std::string inbox;              ///< a database; empty: none
   database_options db_options;

@@ -10,6 +10,7 @@
 #include "apps/waybill/work/work.hpp"
 #include "net/admin/groups.hpp"
 #include "storage/model/backoff.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <atomic>
 #include <limits>
@@ -46,6 +47,8 @@ public:
     prepare_work();
     client depot = c_.connect();
     depot_ = &depot;
+    if (!s_.output_to.empty()) // a missing topic is reported before any command runs
+      static_cast<void>(depot.describe_topic(s_.output_to));
     if (work_ && !s_.inbox.empty())
       work_ = work_behind_inbox(c_, depot, s_, std::move(work_));
     consume_options options;
@@ -94,6 +97,10 @@ private:
     if (sql_)
       return sql_->consume(depot, options,
                            [this](const message& m, const work_failure& why) { fail(m, why); });
+    if (!s_.output_to.empty())
+      return depot.consume_manually(
+          s_.topic, s_.named_group,
+          [this](const message& m, consumer& from) { work_and_publish(m, from); }, options);
     if (s_.together)
       return depot.consume_together(
           s_.topic, s_.named_group, *s_.together,
@@ -103,10 +110,57 @@ private:
   }
 
   void work_on(const message& m) {
-    if (const auto why = result_of(m))
+    if (const auto why = result_of(m, [this, &m] { return work_->on(m); }))
       fail(m, *why);
     ++succeeded_;
     write_id(m);
+  }
+
+  void work_and_publish(const message& m, consumer& from) {
+    std::string body;
+    const stream_reader keep = [&body](std::string_view bytes) {
+      body += bytes.substr(0, message_body_bytes_max + 1 - body.size());
+    };
+    if (const auto why = result_of(m, [this, &m, &keep] { return run_exec(c_, s_, m, keep); }))
+      fail(m, *why);
+    if (body.size() > message_body_bytes_max)
+      fail(m, refused_output("it is larger than 16 MiB"));
+    std::vector<topic_message> outputs;
+    if (!body.empty())
+      outputs.push_back({s_.output_to, {.key = m.key(), .body = std::move(body)}});
+    if (const auto why =
+            result_of(m, [this, &m, &from, &outputs] { return publish(m, from, outputs); }))
+      fail(m, *why);
+    ++succeeded_;
+    write_id(m);
+  }
+
+  static work_failure refused_output(const std::string& why) {
+    return {"the command's output was refused", "output refused", why, "output refused: " + why};
+  }
+
+  /// A rollback that has ended the lease counts like an ack that came too late.
+  /// @throws not_there, cannot_work
+  std::optional<work_failure> publish(const message& m, consumer& from,
+                                      const std::vector<topic_message>& outputs) {
+    const auto outcome = from.ack_and_publish(m, outputs, {.outputs_first = true});
+    const auto& why = outcome.why;
+    published_ += outcome.receipts.size();
+    if (outcome.state == transaction_state::unknown) {
+      ++unknown_;
+      c_.err.note(
+          "The outcome for " + m.id() + " is unknown (" + why.detail +
+          "): either it is acknowledged and its output published, or it will be redelivered.");
+    }
+    if (!outcome.holds_inputs)
+      return std::nullopt;
+    if (why.code == ec::message_too_large || why.code == ec::batch_too_large ||
+        why.code == ec::rejected)
+      return refused_output(why.detail);
+    const auto clause = "the output cannot be published: " + why.detail;
+    if (retry_can_help(why.code))
+      throw not_there{clause};
+    throw cannot_work{clause};
   }
 
   /// Only a message that has failed alone uses up an attempt. @returns what each one's work threw
@@ -144,11 +198,12 @@ private:
   }
 
   /// Work that cannot begin is no failure of the message, and costs no attempt.
-  std::optional<work_failure> result_of(const message& m) {
+  std::optional<work_failure> result_of(const message& m,
+                                        const std::function<std::optional<work_failure>()>& step) {
     const auto began = clock::now();
     for (auto pause = work_pauses.first;; pause = work_pauses.after(pause)) {
       try {
-        auto result = work_->on(m);
+        auto result = step();
         if (is_waiting_.exchange(false))
           c_.err.note("Processing has resumed.");
         return result;
@@ -241,7 +296,7 @@ private:
   }
 
   status summary() {
-    const auto late = succeeded() - std::min(acknowledged_, succeeded());
+    const auto late = succeeded() - std::min(acknowledged_ + unknown_, succeeded());
     if (c_.json_wanted) {
       std::string line = json_line({{"topic", s_.topic},
                                     {"group", s_.group},
@@ -253,6 +308,8 @@ private:
                                     {"dead_letters", dead_.load()},
                                     {"acknowledged", acknowledged_},
                                     {"too_late", late},
+                                    {"published", published_.load()},
+                                    {"unknown", unknown_.load()},
                                     {"reasons", troubles_},
                                     {"seconds", seconds()}});
       line.pop_back();
@@ -262,6 +319,10 @@ private:
                          (repeats_ > 0 ? " (" + grouped(repeats_) + " done before), " : ", ") +
                          grouped(failed()) + " failed" +
                          (dead_ > 0 ? " (" + counted(dead_, "dead letter") + ")" : "");
+      if (!s_.output_to.empty())
+        text += "; " + grouped(published_) + " published to " + s_.output_to;
+      if (unknown_ > 0)
+        text += "; " + grouped(unknown_) + " with an unknown outcome";
       if (late > 0)
         text += "; " + counted(late, "acknowledgement") +
                 " came too late: those messages will be redelivered";
@@ -292,6 +353,7 @@ private:
   group_joining joining_;
   clock::time_point start_;
   std::atomic<std::uint64_t> succeeded_ = 0, failed_ = 0, dead_ = 0; // read by the progress thread
+  std::atomic<std::uint64_t> published_ = 0, unknown_ = 0;           // of --output-to
   std::uint64_t acknowledged_ = 0, repeats_ = 0;
 };
 

@@ -12,6 +12,7 @@ constexpr const char* consume_explanation =
   waybill consume orders --group billing >> orders.txt
   waybill consume orders --group billing --max 10 --format json | jq .body
   waybill consume orders --group billing --exec ./charge --dead-letter-on 65
+  waybill consume orders --group billing --exec ./invoice --output-to invoices
   waybill consume orders --group billing --worker ./charge.py --jobs 4
   waybill consume orders --group billing --post http://127.0.0.1:8080/orders
   waybill consume orders --group billing --inbox billing.db \
@@ -67,6 +68,14 @@ KiB or contain a NUL. TRACEPARENT and TRACESTATE hold the message headers of the
 
 The message's lease is extended while the command runs, up to --exec-timeout. If the command cannot
 be started, no attempt is counted: the message is requeued, and consume exits with 1.
+
+--output-to TOPIC publishes the command's standard output, byte for byte, as one message with the
+input's key. That message and the ack are one transaction, so each input has at most one output,
+although the command may run again after a crash. Empty output publishes nothing, and acknowledges
+the input. A command that fails publishes nothing, and output beyond 16 MiB or the node's limit is a
+failed attempt. While TOPIC is full or unavailable, processing pauses and no attempt is counted. If
+no node reports the outcome within --timeout, it is counted as unknown, which is no failure: either
+both have taken effect, or the input is redelivered.
 
 --worker PROGRAM starts one long-running program per job, through the shell. For each message, the
 program reads a line of JSON with topic, group, log, place, id, key, headers, attempt and body;
@@ -164,6 +173,10 @@ void check_work_options(const command_spec& command, const consume_settings& s) 
   for (const std::string name : {"--jobs", "--exec-timeout", "--dead-letter-on", "--inbox"})
     if (!s.has_work() && command.count(name) > 0)
       throw usage_error{name + " requires --exec, --worker, --post or --sql"};
+  if (!s.output_to.empty() && s.exec.empty())
+    throw usage_error{"--output-to requires --exec"};
+  if (!s.output_to.empty() && s.output_to == s.topic)
+    throw usage_error{"--output-to must name another topic: each output would be consumed again"};
   if (s.together && s.sql.empty() && (s.worker.empty() || !s.inbox.empty()))
     throw usage_error{"--batch requires --sql, or --worker without --inbox"};
   if (s.never_again && s.post.empty() && *s.never_again > exit_status_max)
@@ -195,6 +208,12 @@ void add_consume_command(command_spec& app, context& c) {
   auto* look = command->add_flag("--no-ack", s->no_ack,
                                  "Peek: requeue all messages without counting an attempt");
   add_work_options(*command, *s, look);
+  command
+      ->add_option("--output-to", s->output_to,
+                   "Publish the output of --exec to this topic, atomically with the ack")
+      ->type_name("TOPIC")
+      ->check(name_of_something())
+      ->excludes("--inbox");
   command
       ->add_option("--prefetch,--credit", s->credit,
                    "Maximum unacked messages (1,000; with --exec, twice --jobs)")

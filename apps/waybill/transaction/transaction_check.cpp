@@ -30,8 +30,8 @@ transaction_outcome ask_command(const check_settings& s, const undecided& transa
   const auto keep = [&said](std::string_view bytes) {
     said += bytes.substr(0, check_output_bytes_max - said.size());
   };
-  const shell_command command{s.exec, s.exec_timeout.value_or(check_timeout), true};
-  if (const auto failed = run(command, transaction.id + "\n", settings, {}, keep))
+  const shell_command command{s.exec, s.exec_timeout.value_or(check_timeout)};
+  if (const auto failed = run(command, transaction.id + "\n", settings, {}, {}, keep))
     throw std::runtime_error{"the command failed: " + failed->words};
   if (said.size() < check_output_bytes_max)
     said.erase(said.find_last_not_of(" \t\r\n") + 1);

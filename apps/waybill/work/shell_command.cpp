@@ -98,15 +98,15 @@ pid_t start(spawn_options options, const environment& more) {
   }
 }
 
-/// The read end of a command's standard error.
-class error_pipe {
+/// The read end of a command's standard output or error.
+class stream_pipe {
 public:
-  explicit error_pipe(const error_reader& reader) : reader_{reader} {
+  explicit stream_pipe(const stream_reader& reader) : reader_{reader} {
     int ends[2] = {-1, -1};
     if (!reader)
       return;
     if (::pipe2(ends, O_CLOEXEC) != 0)
-      throw not_started{"cannot create a pipe for its standard error: " + words_of(errno)};
+      throw not_started{"cannot create a pipe for its output: " + words_of(errno)};
     ours_ = descriptor{out_of_the_way(ends[0])};
     theirs_ = descriptor{out_of_the_way(ends[1])};
   }
@@ -150,22 +150,26 @@ private:
     }
   }
 
-  const error_reader& reader_;
+  const stream_reader& reader_;
   descriptor ours_, theirs_;
 };
 
 /// @returns whether the child ended by itself in time
-bool await(pid_t child, std::optional<std::chrono::milliseconds> at_most, error_pipe& errors) {
+bool await(pid_t child, std::optional<std::chrono::milliseconds> at_most, stream_pipe& errors,
+           stream_pipe& output) {
   const auto handle = exit_descriptor(child);
   const auto until = std::chrono::steady_clock::now() + at_most.value_or(std::chrono::hours{0});
-  while (handle || errors.ours() >= 0) { // without both, `waitpid` waits
+  while (handle || errors.ours() >= 0 || output.ours() >= 0) { // without any, `waitpid` waits
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(until - std::chrono::steady_clock::now());
-    pollfd watched[2] = {{handle.get(), POLLIN, 0}, {errors.ours(), POLLIN, 0}};
+    pollfd watched[3] = {
+        {handle.get(), POLLIN, 0}, {errors.ours(), POLLIN, 0}, {output.ours(), POLLIN, 0}};
     const int found =
-        ::poll(watched, 2, at_most ? static_cast<int>(std::max<long long>(left.count(), 0)) : -1);
+        ::poll(watched, 3, at_most ? static_cast<int>(std::max<long long>(left.count(), 0)) : -1);
     if (found > 0 && watched[1].revents != 0)
       errors.read_some();
+    if (found > 0 && watched[2].revents != 0)
+      output.read_some();
     if (found > 0 && watched[0].revents != 0)
       return true;
     if (at_most && left.count() <= 0) // also while it keeps writing
@@ -189,7 +193,7 @@ std::optional<command_failure> failure_of(int status) {
 std::optional<command_failure> run(const shell_command& what, const std::string& input,
                                    const environment& more,
                                    const std::optional<attached_file>& beside,
-                                   const error_reader& errors) {
+                                   const stream_reader& errors, const stream_reader& output) {
   const memory_file file{input};
   std::optional<memory_file> attached;
   auto settings = more;
@@ -197,22 +201,23 @@ std::optional<command_failure> run(const shell_command& what, const std::string&
     attached.emplace(beside->content);
     settings.emplace_back(beside->variable, "/dev/fd/" + std::to_string(attached->get()));
   }
-  error_pipe said{errors};
+  stream_pipe said{errors}, written{output};
   const auto child = start({.program = "/bin/sh",
                             .arguments = {"sh", "-c", what.text},
-                            .standard = {file.get(), what.is_output_read ? said.theirs() : -1,
-                                         what.is_output_read ? -1 : said.theirs()},
+                            .standard = {file.get(), written.theirs(), said.theirs()},
                             .inherited = attached ? attached->get() : -1,
                             .death_signal = SIGTERM},
                            settings);
   said.has_started();
-  const bool in_time = await(child, what.at_most, said);
+  written.has_started();
+  const bool in_time = await(child, what.at_most, said, written);
   if (!in_time) {
     ::kill(-child, SIGKILL);
     ::kill(child, SIGKILL); // the child may not have its own group yet
   }
   const int status = reap(child);
   said.finish();
+  written.finish();
   if (!in_time)
     return command_failure{"took longer than " + to_string(*what.at_most)};
   return failure_of(status);

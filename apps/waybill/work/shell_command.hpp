@@ -17,8 +17,6 @@ namespace waybill::cli {
 struct shell_command {
   std::string text;                                   ///< for `/bin/sh -c`
   std::optional<std::chrono::milliseconds> at_most{}; ///< then it is killed, children and all
-  /// The reader of `run` gets its standard output instead, and its standard error is ours.
-  bool is_output_read = false;
 };
 
 using environment = std::vector<std::pair<std::string, std::string>>;
@@ -43,20 +41,21 @@ struct command_failure {
 /// @param status as `waitpid` gives it @returns nothing for exit status 0
 [[nodiscard]] std::optional<command_failure> failure_of(int status);
 
-/// Gets what a command writes to its standard error, as it comes.
-using error_reader = std::function<void(std::string_view)>;
+/// Gets what a command writes to one of its streams, as it comes.
+using stream_reader = std::function<void(std::string_view)>;
 
-/// Runs the command and waits. The command writes to our standard output. Any thread; several at
-/// once.
+/// Runs the command and waits. Any thread; several at once.
 /// @param more added to our own environment, and overrides it. Left out are a value with a NUL, a
 ///   value beyond 128 KiB, and the longest values if all together are too large
 /// @param errors called by this thread; none: the command writes to our standard error. Processes
 ///   that the command leaves running are still read, and that output goes to our standard error.
+/// @param output likewise; none: the command writes to our standard output
 /// @returns nothing after exit status 0
 /// @throws not_started
 [[nodiscard]] std::optional<command_failure> run(const shell_command& what,
                                                  const std::string& input, const environment& more,
                                                  const std::optional<attached_file>& beside = {},
-                                                 const error_reader& errors = {});
+                                                 const stream_reader& errors = {},
+                                                 const stream_reader& output = {});
 
 } // namespace waybill::cli

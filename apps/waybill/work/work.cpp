@@ -32,15 +32,17 @@ public:
   command_work(context& c, const consume_settings& s)
       : c_{c}, s_{s}, command_{s.exec, s.exec_timeout} {}
 
-  std::optional<work_failure> on(const message& m) override {
+  std::optional<work_failure> on(const message& m) override { return run_with(m, {}); }
+
+  std::optional<work_failure> run_with(const message& m, const stream_reader& output) {
     last_line said;
-    const error_reader errors = [this, &said](std::string_view bytes) {
+    const stream_reader errors = [this, &said](std::string_view bytes) {
       said.add(bytes);
       c_.err.pass(bytes);
     };
     try {
       const auto how = run(command_, s_.as_json(c_) ? json_text(m) : m.body(), environment_of(m),
-                           attached_file{"WAYBILL_ENVELOPE", envelope_text(m)}, errors);
+                           attached_file{"WAYBILL_ENVELOPE", envelope_text(m)}, errors, output);
       if (!how)
         return std::nullopt;
       return failure_of_process("the command", *how, said.text(), s_);
@@ -86,6 +88,11 @@ private:
 
 std::unique_ptr<message_work> work_by_command(context& c, const consume_settings& s) {
   return std::make_unique<command_work>(c, s);
+}
+
+std::optional<work_failure> run_exec(context& c, const consume_settings& s, const message& m,
+                                     const stream_reader& output) {
+  return command_work{c, s}.run_with(m, output);
 }
 
 trace_context trace_context_of(const message& m) {

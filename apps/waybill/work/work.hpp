@@ -59,6 +59,10 @@ public:
                                                               const consume_settings& s,
                                                               std::unique_ptr<message_work> inner);
 
+/// Runs `--exec` once, as `message_work::on`. @param output as for `run`
+[[nodiscard]] std::optional<work_failure> run_exec(context& c, const consume_settings& s,
+                                                   const message& m, const stream_reader& output);
+
 /// The headers of W3C Trace Context. Empty: the message has none that can be sent on.
 struct trace_context {
   std::string parent, state; ///< printable ASCII; no `state` without a `parent`

@@ -56,7 +56,7 @@ int milliseconds_until(worker_clock::time_point then) {
 
 } // namespace
 
-worker_process::worker_process(shell_command what, error_reader errors)
+worker_process::worker_process(shell_command what, stream_reader errors)
     : what_{std::move(what)}, errors_{std::move(errors)} {
   try {
     start();

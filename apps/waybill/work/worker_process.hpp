@@ -31,7 +31,7 @@ public:
 
   /// `what.at_most` bounds each `ask`. `errors` is called by `ask` and `finish`.
   /// @throws not_started
-  worker_process(shell_command what, error_reader errors);
+  worker_process(shell_command what, stream_reader errors);
   worker_process(const worker_process&) = delete;
   worker_process& operator=(const worker_process&) = delete;
   /// Kills the worker, and all that it has started.
@@ -57,7 +57,7 @@ private:
   int kill_all() noexcept;
 
   shell_command what_;
-  error_reader errors_;
+  stream_reader errors_;
   pid_t guard_ = -1, worker_ = -1;
   descriptor lifeline_; ///< the guard waits for its end
   descriptor handle_;   ///< readable when the worker has ended

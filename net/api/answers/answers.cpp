@@ -30,9 +30,10 @@ WAYBILL_TABLE(
     problem_progress, "", "",
     {
         WAYBILL_JSON(outcome, "outcome",
-                     "For a publish: whether the messages without a receipt may be in the log")
+                     "For a publish: whether the messages without a receipt may be in the log. For "
+                     "a transaction: rolled-back")
             .or_absent()
-            .one_of("not-taken unknown"),
+            .one_of("not-taken unknown rolled-back"),
         WAYBILL_JSON(receipts, "receipts",
                      "For a publish: the receipt of each message, or null if it has none")
             .or_absent(),
@@ -41,6 +42,12 @@ WAYBILL_TABLE(
         WAYBILL_JSON(items, "items", "For a commit or rollback: the result for each receipt")
             .or_absent()
             .one_of("[TransactionDecision]"),
+        WAYBILL_JSON(transaction, "transaction", "A transaction's own receipt, if it has begun")
+            .or_absent(),
+        WAYBILL_JSON(leases_used, "leases_used",
+                     "For a transaction: true if it has ended its leases, so that their messages "
+                     "are redelivered")
+            .or_absent(),
     });
 
 WAYBILL_TABLE(
@@ -158,6 +165,17 @@ WAYBILL_TABLE(taken_messages, "TakenMessages", "",
                    .or_absent()});
 WAYBILL_TABLE(settled_leases, "SettledLeases", "",
               {WAYBILL_JSON(done, "done"), WAYBILL_JSON(lost, "lost")});
+WAYBILL_TABLE(
+    transaction_answer, "TransactionOutcome", "",
+    {
+        WAYBILL_JSON(outcome, "outcome", "With status 200 committed, and with 202 unknown")
+            .one_of("committed unknown"),
+        WAYBILL_JSON(transaction, "transaction", "Its own receipt, if that is known").or_null(),
+        WAYBILL_JSON(receipts, "receipts", "Of a commit: one for each message, in order")
+            .or_absent(),
+        WAYBILL_JSON(repeated, "repeated", "True if an earlier request has committed it"),
+        WAYBILL_JSON(detail, "detail", "Why the outcome is unknown, and what to do").or_absent(),
+    });
 
 json items_json(json items) {
   json page(json::value_t::object);
@@ -178,7 +196,7 @@ json answer_schemas() {
         add_overview_schemas})
     add(all);
   all.add<session_answer, logout_answer, live_frame, job_answer, published_messages, leased_message,
-          taken_messages, settled_leases, transaction_page>();
+          taken_messages, settled_leases, transaction_answer, transaction_page>();
   all.add_object("Problem", {&table_for<problem_answer>(), &table_for<problem_progress>()});
   all.add_choice("JobResult", "LetterMove AuditedPartition");
   const auto* const next = &table_for<next_page>();

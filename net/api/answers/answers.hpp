@@ -39,12 +39,14 @@ struct problem_answer {
   std::string_view detail, effect, remedy;
 };
 WAYBILL_HAS_TABLE(problem_answer);
-/// What a failed publish, settle or decision adds to its problem.
+/// What a failed publish, settle, decision or transaction adds to its problem.
 struct problem_progress {
   std::string_view outcome{};
   std::optional<std::vector<std::optional<std::string>>> receipts{};
   std::optional<std::vector<std::string>> done{}, lost{};
   raw_json items{};
+  std::string transaction{};
+  std::optional<bool> leases_used{};
 };
 WAYBILL_HAS_TABLE(problem_progress);
 
@@ -152,5 +154,13 @@ struct settled_leases {
   std::vector<std::string> done{}, lost{};
 };
 WAYBILL_HAS_TABLE(settled_leases);
+struct transaction_answer {
+  std::string_view outcome;
+  std::string transaction;
+  std::optional<std::vector<std::string>> receipts{};
+  bool repeated = false;
+  std::string detail{};
+};
+WAYBILL_HAS_TABLE(transaction_answer);
 
 } // namespace waybill::api

@@ -1,1 +1,1 @@
-target_sources(waybill_api PRIVATE endpoints.cpp outgoing.cpp publishing.cpp settling.cpp taking.cpp)
+target_sources(waybill_api PRIVATE endpoints.cpp outgoing.cpp publishing.cpp settling.cpp taking.cpp transacting.cpp)

@@ -34,6 +34,10 @@ area message_area(const node_parts& node) {
                     [commits](call& c, responder respond) {
                       publish_messages(*commits, c, std::move(respond));
                     }),
+           starting("runTransaction", need::kind::publish,
+                    [commits](call& c, responder respond) {
+                      run_transaction(*commits, c, std::move(respond));
+                    }),
            starting("takeMessages", need::kind::consume,
                     [takes](call& c, responder respond) {
                       take_messages(*takes, c, std::move(respond));

@@ -1,6 +1,7 @@
 // From a body and a query to messages, and from messages to a batch.
 #include "net/api/messages/outgoing.hpp"
 
+#include "actors/access/secrets.hpp"
 #include "net/admin/message_record.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/when.hpp"
@@ -178,12 +179,7 @@ void add_lines(std::string_view body, message_list& to) {
 /// Takes them out of `record`, which the format of `waybill export` then fits.
 message_options extract_options(json& record, const message_list& list) {
   message_options found;
-  auto given = json::object();
-  for (const auto* name : {"tag", "prepare"})
-    if (const auto field = record.find(name); field != record.end()) {
-      given[name] = std::move(*field);
-      record.erase(field);
-    }
+  const auto given = extract_fields(record, {"tag", "prepare"});
   try {
     if (!given.empty())
       admin::read_request(given, found.arguments());
@@ -193,8 +189,7 @@ message_options extract_options(json& record, const message_list& list) {
   return found;
 }
 
-void add_records(std::string_view body, message_list& to) {
-  auto list = parse_body(body);
+void add_records(json list, message_list& to) {
   if (!list.is_array())
     throw bad_argument(
         R"(with as=json the body must be a list, such as [{"key":"a","body":"b"}]; `jq -s .` makes one from lines)");
@@ -209,6 +204,16 @@ void add_records(std::string_view body, message_list& to) {
 
 } // namespace
 
+json extract_fields(json& record, std::initializer_list<const char*> names) {
+  auto given = json::object();
+  for (const auto* name : names)
+    if (const auto field = record.find(name); field != record.end()) {
+      given[name] = std::move(*field);
+      record.erase(field);
+    }
+  return given;
+}
+
 request_messages messages_in(const call& c) {
   message_list list{c};
   const auto as = c.required("as");
@@ -217,11 +222,30 @@ request_messages messages_in(const call& c) {
   else if (as == "lines")
     add_lines(c.request().body, list);
   else
-    add_records(c.request().body, list);
+    add_records(parse_body(c.request().body), list);
   auto messages = list.take();
   if (messages.all.empty())
     throw bad_argument("the body holds no message: send at least one");
   return messages;
+}
+
+request_messages messages_in(const call& c, json records) {
+  message_list list{c};
+  add_records(std::move(records), list);
+  return list.take();
+}
+
+/// SHA-256, so that nobody can make a key that meets one of another user.
+hash128 scoped_key(const call& c) {
+  auto key = c.request().header("idempotency-key");
+  if (key.size() >= 2 && key.starts_with('"') && key.ends_with('"')) // as the draft writes it
+    key = key.substr(1, key.size() - 2);
+  if (key.empty() || key.size() > request_key_bytes_max)
+    throw bad_argument("an Idempotency-Key must have 1 to " +
+                       std::to_string(request_key_bytes_max) + " bytes, such as a UUID");
+  const auto digits = token_hash(secret{c.by()->who().user + "\n" + std::string{key}});
+  return {std::stoull(digits.substr(0, 16), nullptr, 16),
+          std::stoull(digits.substr(16, 16), nullptr, 16)};
 }
 
 std::uint64_t request_digest(const request_messages& messages) {
@@ -258,12 +282,16 @@ trace_context trace_context_of(const http::request& what) {
   return found;
 }
 
+bool has_room_for(const trace_context& trace, const request_messages& messages,
+                  const net_limits& limits) {
+  return bytes_of_headers(trace) * messages.all.size() <= limits.batch_bytes_max;
+}
+
 std::string batch_at(const request_messages& messages, const std::vector<std::size_t>& places,
                      const trace_context& trace, const net_limits& limits) {
   const auto& all = messages.all;
   const auto trace_bytes = bytes_of_headers(trace);
-  // By all messages, so that the partitions' batches together are bounded too.
-  const bool is_traced = !trace.empty() && trace_bytes * all.size() <= limits.batch_bytes_max;
+  const bool is_traced = !trace.empty() && has_room_for(trace, messages, limits);
   std::vector<message_view> views;
   std::vector<message_spans> times;
   std::vector<transaction_name> transactions;
@@ -285,6 +313,36 @@ std::string batch_at(const request_messages& messages, const std::vector<std::si
   if (is_traced && batch.size() > limits.batch_bytes_max)
     return batch_at(messages, places, {}, limits);
   return batch;
+}
+
+result<std::vector<frontend::request_batch>> split_messages(const parsed_messages& messages,
+                                                            frontend::request_placement placement) {
+  const auto [count, home, partitioner] = placement;
+  std::vector<frontend::request_batch> batches{{home}};
+  std::map<std::uint32_t, std::size_t> found{{home, 0}};
+  for (std::size_t position = 0; position < messages.content.all.size(); ++position) {
+    const auto& m = messages.content.all[position];
+    const auto partition =
+        m.partition.value_or(m.key.empty() ? home : partition_of_key(m.key, count, partitioner));
+    if (partition >= count)
+      return failure{ec::unknown_partition,
+                     "topic \"" + messages.topic + "\" has partitions 0 to " +
+                         std::to_string(count - 1) + ", not " + std::to_string(partition)};
+    const auto [at, is_new] = found.emplace(partition, batches.size());
+    if (is_new)
+      batches.push_back({partition});
+    batches[at->second].positions.push_back(position);
+  }
+  for (auto& each : batches) {
+    if (!each.positions.empty())
+      each.bytes =
+          shared_bytes{batch_at(messages.content, each.positions, messages.trace, messages.limits)};
+    if (each.bytes.size() > messages.limits.batch_bytes_max)
+      return failure{ec::batch_too_large,
+                     "as a batch the messages have " + std::to_string(each.bytes.size()) +
+                         " bytes, more than net.batch-bytes-max allows: send them in parts"};
+  }
+  return batches;
 }
 
 } // namespace waybill::api

@@ -1,6 +1,5 @@
 // Who sends a request, where its messages go, and its receipts.
 #include "actors/access/reserved_producers.hpp"
-#include "actors/access/secrets.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "net/api/messages/operations.hpp"
@@ -14,22 +13,6 @@ namespace waybill::api {
 namespace {
 
 using frontend::deduplication;
-using frontend::request_batch;
-
-constexpr std::uint64_t receipt_bytes = 100; ///< about
-
-/// SHA-256, so that nobody can make a key that meets one of another user.
-hash128 scoped_key(const call& c) {
-  auto key = c.request().header("idempotency-key");
-  if (key.size() >= 2 && key.starts_with('"') && key.ends_with('"')) // as the draft writes it
-    key = key.substr(1, key.size() - 2);
-  if (key.empty() || key.size() > request_key_bytes_max)
-    throw bad_argument("an Idempotency-Key must have 1 to " +
-                       std::to_string(request_key_bytes_max) + " bytes, such as a UUID");
-  const auto digits = token_hash(secret{c.by()->who().user + "\n" + std::string{key}});
-  return {std::stoull(digits.substr(0, 16), nullptr, 16),
-          std::stoull(digits.substr(16, 16), nullptr, 16)};
-}
 
 /// Without its `split`.
 frontend::request_to_publish sender_of(const call& c, const request_messages& messages) {
@@ -50,43 +33,6 @@ frontend::request_to_publish sender_of(const call& c, const request_messages& me
   if (const auto why = reserved_producer(name))
     throw problem{*why};
   return {std::move(topic), deduplication::by_number, std::move(name), batch_number{*number}};
-}
-
-struct parsed_messages {
-  std::string topic;
-  request_messages content;
-  trace_context trace;
-  net_limits limits;
-};
-
-result<std::vector<request_batch>> split(const parsed_messages& messages,
-                                         frontend::request_placement placement) {
-  const auto [count, home, partitioner] = placement;
-  std::vector<request_batch> batches{{home}};
-  std::map<std::uint32_t, std::size_t> found{{home, 0}};
-  for (std::size_t position = 0; position < messages.content.all.size(); ++position) {
-    const auto& m = messages.content.all[position];
-    const auto partition =
-        m.partition.value_or(m.key.empty() ? home : partition_of_key(m.key, count, partitioner));
-    if (partition >= count)
-      return failure{ec::unknown_partition,
-                     "topic \"" + messages.topic + "\" has partitions 0 to " +
-                         std::to_string(count - 1) + ", not " + std::to_string(partition)};
-    const auto [at, is_new] = found.emplace(partition, batches.size());
-    if (is_new)
-      batches.push_back({partition});
-    batches[at->second].positions.push_back(position);
-  }
-  for (auto& each : batches) {
-    if (!each.positions.empty())
-      each.bytes =
-          shared_bytes{batch_at(messages.content, each.positions, messages.trace, messages.limits)};
-    if (each.bytes.size() > messages.limits.batch_bytes_max)
-      return failure{ec::batch_too_large,
-                     "as a batch the messages have " + std::to_string(each.bytes.size()) +
-                         " bytes, more than net.batch-bytes-max allows: send them in parts"};
-  }
-  return batches;
 }
 
 /// Editors leave a blank line at the end of a file, and few people mean it as a message.
@@ -156,8 +102,9 @@ void start_publishing(request_limit& limit, const call& c, responder respond) {
   // A numbered repeat is known by its batch's bytes, and a retry has another span.
   auto trace =
       request.repeats == deduplication::by_number ? trace_context{} : trace_context_of(c.request());
-  request.split = std::bind_front(split, parsed_messages{request.topic, std::move(messages),
-                                                         std::move(trace), c.node().bounds.net});
+  request.split =
+      std::bind_front(split_messages, parsed_messages{request.topic, std::move(messages),
+                                                      std::move(trace), c.node().bounds.net});
   c.node().requests->publish(
       c.by()->login(), std::move(request),
       [&edges = *c.node().metrics.edges, summary = std::move(summary),

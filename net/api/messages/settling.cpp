@@ -11,24 +11,6 @@ namespace waybill::api {
 
 namespace {
 
-constexpr std::size_t leases_max = 1'000; ///< of one request
-
-frontend::detached_lease read_lease(std::string_view text) {
-  const auto words = parts_of(text, '.');
-  const auto read = [](std::string_view word, auto& into, int base) {
-    const auto [end, error] = std::from_chars(word.begin(), word.end(), into, base);
-    return error == std::errc{} && end == word.end();
-  };
-  frontend::detached_lease name;
-  if (words.size() != 3 || !read(words[0], name.partition, 10) ||
-      !read(words[1], name.offset.value, 10) || !read(words[2], name.borrower.value, 16) ||
-      name.offset.value == UINT64_MAX || lease_text(name) != text)
-    throw bad_argument(
-        "`" + http::shown(text) +
-        "` is not a lease: send the `lease` field of each received message, one per line");
-  return name;
-}
-
 std::vector<std::string> lease_texts(const std::string& body) {
   const auto text = plain_text(body);
   if (!text)
@@ -98,6 +80,22 @@ reply format_settled(const std::vector<frontend::detached_lease>& leases,
 }
 
 } // namespace
+
+frontend::detached_lease read_lease(std::string_view text) {
+  const auto words = parts_of(text, '.');
+  const auto read = [](std::string_view word, auto& into, int base) {
+    const auto [end, error] = std::from_chars(word.begin(), word.end(), into, base);
+    return error == std::errc{} && end == word.end();
+  };
+  frontend::detached_lease name;
+  if (words.size() != 3 || !read(words[0], name.partition, 10) ||
+      !read(words[1], name.offset.value, 10) || !read(words[2], name.borrower.value, 16) ||
+      name.offset.value == UINT64_MAX || lease_text(name) != text)
+    throw bad_argument(
+        "`" + http::shown(text) +
+        "` is not a lease: send the `lease` field of each received message, one per line");
+  return name;
+}
 
 std::string lease_text(const frontend::detached_lease& what) {
   return std::to_string(what.partition) + "." + std::to_string(what.offset.value) + "." +

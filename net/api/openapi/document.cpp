@@ -269,6 +269,11 @@ json operation_json(const operation& row) {
   const bool is_json = row.answers_with != operation::answer_kind::other;
   response["content"][is_json ? "application/json" : row.answer]["schema"] = answer_schema(row);
   entry["responses"][is_job ? "202" : "200"] = std::move(response);
+  if (!row.accepted.empty()) {
+    auto accepted = entry["responses"]["200"];
+    accepted["description"] = row.accepted;
+    entry["responses"]["202"] = std::move(accepted);
+  }
   entry["responses"]["default"] = with_field("$ref", "#/components/responses/Problem");
   return entry;
 }

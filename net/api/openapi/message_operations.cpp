@@ -28,6 +28,15 @@ constexpr std::string_view body_schemas = R"({
       "tag": {"type": "string", "description": "Sets the header `tag`"},
       "prepare": {"type": "string",
                   "description": "GROUP/ID of its transaction; all messages have one, or none"}}},
+  "Transaction": {
+    "type": "object", "additionalProperties": false,
+    "properties": {
+      "messages": {"type": "array", "items": {"$ref": "#/components/schemas/TransactionMessage"}},
+      "acks": {"type": "array", "items": {"$ref": "#/components/schemas/TransactionAck"}}}},
+  "TransactionAck": {
+    "type": "object", "additionalProperties": false, "required": ["topic", "group", "leases"],
+    "properties": {"topic": {"type": "string"}, "group": {"type": "string"},
+                   "leases": {"type": "array", "items": {"type": "string"}}}},
   "SentHeader": {
     "type": "object", "additionalProperties": false, "required": ["name"],
     "properties": {"name": {"type": "string"}, "name_base64": {"type": "string"},
@@ -37,6 +46,12 @@ constexpr std::string_view body_schemas = R"({
     {"type": "object", "additionalProperties": false, "required": ["leases"],
      "properties": {"leases": {"type": "array", "items": {"type": "string"}}}}]}
 })";
+
+argument idempotency_key() {
+  return argument{"Idempotency-Key", value_type::text,
+                  "A retry with this key returns the original receipts, for at least ten minutes"}
+      .within({1, request_key_bytes_max});
+}
 
 operation& add_settling(operation_table& table, const std::string& verb, std::string_view id,
                         std::string_view summary) {
@@ -100,9 +115,7 @@ void add_publish_operations(operation_table& table) {
                .within({1, INT64_MAX})})
       .with_query({admin::tag_argument(tag), admin::prepare_argument(transaction)})
       .with_headers(
-          {argument{"Idempotency-Key", text,
-                    "A retry with this key returns the original receipts, for at least ten minutes"}
-               .within({1, request_key_bytes_max}),
+          {idempotency_key(),
            {"traceparent", text,
             "Becomes a header of each message that has no trace context, unless `number` is given. "
             "A retry may have a different one."},
@@ -180,11 +193,32 @@ void add_transaction_operations(operation_table& table) {
                "Commit prepared messages: the groups receive them");
   add_decision("POST /v1/topics/{topic}/transactions/rollback", "rollBackTransactions",
                "Roll back prepared messages: no group ever receives them");
+  auto& row = table.add("POST /v1/transactions", "runTransaction",
+                        "Publish messages and acknowledge leases, all or nothing");
+  row.needs_body = true;
+  row.accepted = "The outcome is unknown: repeat the request with the same Idempotency-Key";
+  row.with_notes("200: committed. 202: unknown, which is no failure. A problem with `outcome` is a "
+                 "rollback. The limits of one publish and of one ack apply to the whole request.")
+      .with_headers({idempotency_key(),
+                     {"traceparent", value_type::text, "As for a publish"},
+                     {"tracestate", value_type::text, "As for a publish"}})
+      .with_raw_body("application/json", R"({"$ref": "#/components/schemas/Transaction"})")
+      .returns("TransactionOutcome");
 }
 
 } // namespace
 
-json message_body_schemas() { return parse_json(body_schemas); }
+json message_body_schemas() {
+  auto all = parse_json(body_schemas);
+  auto message = all["MessageToPublish"];
+  message.merge_patch(parse_json(R"({
+    "description": "A topic's messages without a key or partition share one partition.",
+    "required": ["topic"],
+    "properties": {"topic": {"type": "string"}, "partition": {"type": "integer"}, "prepare": null}
+  })"));
+  all["TransactionMessage"] = std::move(message);
+  return all;
+}
 
 void add_message_operations(operation_table& table) {
   add_session_operations(table);

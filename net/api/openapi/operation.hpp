@@ -52,7 +52,8 @@ struct operation {
   bool is_open = false; ///< nobody logs in for it
   bool needs_body = false;
   answer_kind answers_with = answer_kind::object;
-  std::string answer; ///< the name of a schema, or a media type
+  std::string answer;   ///< the name of a schema, or a media type
+  std::string accepted; ///< what the same answer means with status 202; empty: it never has that
 
   // `all_operations` derives these two.
   argument_list arguments;          ///< of the path, the query and the body

@@ -93,7 +93,7 @@ TEST_CASE("how a command failed is told in words", "[shell_command]") {
 
 TEST_CASE("all that a command writes to its standard error is heard", "[shell_command]") {
   std::string said;
-  const error_reader hear = [&said](std::string_view bytes) { said += bytes; };
+  const stream_reader hear = [&said](std::string_view bytes) { said += bytes; };
   CHECK(run({"head -c 300000 /dev/zero >&2; echo why >&2; exit 3"}, "", {}, {}, hear));
   CHECK(said == std::string(300'000, '\0') + "why\n");
   said.clear();

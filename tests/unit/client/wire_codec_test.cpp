@@ -135,7 +135,7 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &delete_amqp_request::call})
     CHECK(left.erase(wire::method_of(*call).getProto().getName().cStr()) == 1);
   CHECK(left == std::set<std::string>{"close", "openProducer", "openProducerWithin", "ping",
-                                      "subscribe", "subscribeWith"});
+                                      "subscribe", "subscribeWith", "transact"});
 }
 
 TEST_CASE("a setting that is not given is sent as unchanged, and 0 as 0") {
