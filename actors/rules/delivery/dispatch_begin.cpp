@@ -17,7 +17,11 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
     inherited_length_max_ = g.policy().max_length.value_or(UINT64_MAX);
     inherited_bytes_max_ = g.policy().max_bytes.value_or(UINT64_MAX);
   }
-  in_transaction_ = settling_ = transactions_->parts().held_in(g.name());
+  // A failover can keep a commit's acks, and lose the end of their part.
+  for (const auto& held : transactions_->parts().held_in(g.name()).ranges())
+    for (const auto& open : g.settled().outside(held))
+      in_transaction_.add(open);
+  settling_ = in_transaction_;
   restart_filter(g, message_offset{});
   restart_ranking(g);
   if (priorities_ > 0) { // `rank` comes first in a turn, so it needs another one
