@@ -341,7 +341,9 @@ void consumer_desk::examine() {
 
 void consumer_desk::deliver() {
   auto& leases = context_.leases();
-  const message_lookup look = [this](message_offset offset, wants_key key) {
+  bool has_read_keys = false;
+  const message_lookup look = [this, &has_read_keys](message_offset offset, wants_key key) {
+    has_read_keys |= key == wants_key::yes;
     return messages_.facts_of(offset, key);
   };
   for (;;) {
@@ -352,7 +354,7 @@ void consumer_desk::deliver() {
     messages_.hand_out(orders);
     answer_takes(orders);
   }
-  if (!takes_.empty())
+  if (has_read_keys || !takes_.empty())
     propose(); // an ordered group finds its retries only while it delivers
   end_fruitless_takes();
   for (const auto offset : leases.wanted())
