@@ -169,7 +169,7 @@ stop_survey_actor spawn_stop_survey(caf::actor_system& system, context_ptr node,
   const auto relay = [kind, timeout](caf::event_based_actor* self,
                                      const context_ptr& here) -> caf::behavior {
     const auto promise = std::make_shared<caf::response_promise>();
-    return {[=](atom::verify) {
+    return {[self, here, kind, timeout, promise](atom::verify) {
               *promise = self->make_response_promise();
               survey_stop(self->system(), here, kind, timeout,
                           [to = caf::actor_cast<caf::actor>(self)](stop_verdict found) {

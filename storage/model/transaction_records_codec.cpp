@@ -30,13 +30,13 @@ struct transaction_codec {
   }
 
   static void write(format::TransactionId::Builder out, const transaction_id& from) {
-    put(out.initEntry(), from.entry);
+    detail::put(out.initEntry(), from.entry);
     out.setTopicId(from.home.topic.value);
     out.setPartition(from.home.number);
     out.setAnchor(from.anchor.value);
   }
   static transaction_id read(format::TransactionId::Reader in) {
-    return {take(in.getEntry()), {{in.getTopicId()}, in.getPartition()}, {in.getAnchor()}};
+    return {detail::take(in.getEntry()), {{in.getTopicId()}, in.getPartition()}, {in.getAnchor()}};
   }
 
   static void write(format::TransactionProducer::Builder out, const transaction_producer& from) {
@@ -50,12 +50,12 @@ struct transaction_codec {
   // ---- Parts
 
   static void write(format::PartRange::Builder out, const part_range& from) {
-    put(out.initMessages(), from.messages);
-    put(out.initEntry(), from.entry);
+    detail::put(out.initMessages(), from.messages);
+    detail::put(out.initEntry(), from.entry);
     out.setPrepared(stamp_of(from.prepared));
   }
   static part_range read(format::PartRange::Reader in) {
-    return {take(in.getMessages()), take(in.getEntry()), time_of(in.getPrepared())};
+    return {detail::take(in.getMessages()), detail::take(in.getEntry()), time_of(in.getPrepared())};
   }
 
   static void write(format::HeldAcks::Builder out, const held_acks& from) {
@@ -145,10 +145,10 @@ struct transaction_codec {
 
   static void write(format::BatchReceipt::Builder out, const batch_receipt& from) {
     out.setFirst(from.first.value);
-    put(out.initEntry(), from.entry);
+    detail::put(out.initEntry(), from.entry);
   }
   static batch_receipt read(format::BatchReceipt::Reader in) {
-    return {{in.getFirst()}, take(in.getEntry())};
+    return {{in.getFirst()}, detail::take(in.getEntry())};
   }
 
   static void write(format::RegisteredName::Builder out, const registered_name& from) {

@@ -7,9 +7,10 @@ waybill_test(amqp_rules_test
           rules/policies_test.cpp
   LIBRARIES waybill_amqp_rules waybill_rules LABELS sanitize)
 
-foreach(subject IN ITEMS protocol exclusive vhosts policies limits order queues pitfalls users cluster recovery memory loops tools filters)
+foreach(subject IN ITEMS protocol exclusive vhosts policies limits order queues pitfalls users cluster recovery memory loops tools filters
+                         transactions)
   set(labels amqp)
-  if(subject MATCHES "vhosts|limits|queues|pitfalls|loops|filters")
+  if(subject MATCHES "vhosts|limits|queues|pitfalls|loops|filters|transactions")
     list(APPEND labels sanitize-node)
   endif()
   waybill_program_test(amqp_${subject}

@@ -1,17 +1,17 @@
 #!/usr/bin/python3
-"""librdkafka on one node: records and commits outlast a kill, and transactions are refused.
+"""librdkafka on one node: records and commits outlast a kill.
 
 Example: tests/kafka/basics_test.py --bin build/release/apps
 """
 import contextlib
 import sys
 
-from confluent_kafka import KafkaError, Producer, TopicPartition  # type: ignore[import]
+from confluent_kafka import TopicPartition  # type: ignore[import]
 
 sys.dont_write_bytecode = True
 from support.checks import TIMEOUT, must, until  # noqa: E402
-from support.kafka_brokers import (consumer, kafka_node, produce, read_partition, refusal, run_cases, take,  # noqa: E402
-                                   values_of, watermarks)
+from support.kafka_brokers import (consumer, kafka_node, produce, read_partition, run_cases, take, values_of,  # noqa: E402
+                                   watermarks)
 from support.programs import Node, parse_bin  # noqa: E402
 
 
@@ -59,15 +59,7 @@ def a_time_finds_the_first_record_that_is_not_older(node: Node) -> None:
             must(f"the time {time} has the offset {offset}", (found.offset, found.error) == (offset, None), found)
 
 
-def transactions_are_refused_without_retries(node: Node) -> None:
-    producer = Producer({"bootstrap.servers": node.kafka, "transactional.id": "shop"})
-    error = refusal(lambda: producer.init_transactions(TIMEOUT))
-    must("the error is final", error.code() == KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED and error.fatal(), error)
-    must("it says why", "transactions" in error.str().lower(), error)
-
-
 if __name__ == "__main__":
     with kafka_node(parse_bin(__doc__)) as started:
         run_cases(started, records_come_back_unchanged_with_every_codec, records_are_stored_whatever_acks_says,
-                  a_group_resumes_at_its_commit_after_a_kill, a_time_finds_the_first_record_that_is_not_older,
-                  transactions_are_refused_without_retries)
+                  a_group_resumes_at_its_commit_after_a_kill, a_time_finds_the_first_record_that_is_not_older)

@@ -31,7 +31,8 @@ EXPECTED = Path(__file__).with_name("librdkafka_expected.txt")
 KAFKA_VERSION = "3.6.0"  # whose API versions are closest to ours; the suite expects parts of KIP-848 of later ones
 # A test ends at its first failure. These have many cases, which therefore run one by one.
 SPLIT = {"0081_admin": r"^ +(do_test_(?!apis)\w+)\(", "0113_cooperative_rebalance": r"^ +([a-z]_\w+)\("}
-ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions")  # their hundreds of partitions would time others out
+# Hundreds of partitions would time others out, and 0103 gives the client's own thread 1 ms to answer.
+ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions", "0103_transactions")
 WITH_LOGIN = ("0135", "0142")  # without one they skip themselves
 TIMEOUT = 1200  # seconds; the tests have shorter ones of their own
 CLONE_NEWNET = 0x40000000
@@ -155,11 +156,11 @@ def main() -> None:
             configure(cluster, scenario)
             processes = cluster.pids()
             chosen = [run for run in reversed(runs) if run.scenario == scenario]  # the later ones take longest
-            together = [run for run in chosen if run.case not in ALONE]
+            together = [run for run in chosen if (run.case or run.tests[0]) not in ALONE]
             for found in pool.map(lambda run: execute(run, source, cluster, logs), together):
                 results |= found
             for run in chosen:
-                if run.case in ALONE:
+                if run not in together:
                     results |= execute(run, source, cluster, logs)
             must("no node has ended", cluster.pids() == processes)
             audit_passes(cluster)

@@ -71,17 +71,36 @@ def debian_archive() -> str:
     return next((each for each in found if each.rstrip("/").endswith("/debian")), found[0])
 
 
+def private_apt(work: pathlib.Path, kind: str) -> list[str]:
+    """@returns the command of an apt with its own sources and lists in `work`, so the system's stay as they are"""
+    for each in ("lists/partial", "cache", "parts"):
+        (work / each).mkdir(parents=True)
+    (work / "sources.list").write_text(f"{kind} [signed-by={DEBIAN_KEYS}] {debian_archive()} {DEBIAN_RELEASE} main\n")
+    settings = {"Dir::Etc::sourcelist": work / "sources.list", "Dir::Etc::sourceparts": work / "parts",
+                "Dir::State::lists": work / "lists", "Dir::Cache": work / "cache", "APT::Sandbox::User": "root",
+                "Acquire::Retries": 3}
+    apt = ["apt-get", "--quiet", *(f"--option={key}={value}" for key, value in settings.items())]
+    step(work, *apt, "update", "--error-on=any")
+    return apt
+
+
 def from_debian(pin: Pin, target: pathlib.Path) -> None:
-    """The authors' archive in a source package. apt gets sources and lists of its own: the system's stay as they are."""
+    """The authors' archive in a source package."""
     with tempfile.TemporaryDirectory(prefix="waybill-apt-") as directory:
         work = pathlib.Path(directory)
-        for each in ("lists/partial", "cache", "parts"):
-            (work / each).mkdir(parents=True)
-        (work / "sources.list").write_text(f"deb-src [signed-by={DEBIAN_KEYS}] {debian_archive()} {DEBIAN_RELEASE} main\n")
-        settings = {"Dir::Etc::sourcelist": work / "sources.list", "Dir::Etc::sourceparts": work / "parts",
-                    "Dir::State::lists": work / "lists", "Dir::Cache": work / "cache", "APT::Sandbox::User": "root",
-                    "Acquire::Retries": 3}
-        apt = ["apt-get", "--quiet", *(f"--option={key}={value}" for key, value in settings.items())]
-        step(work, *apt, "update", "--error-on=any")
-        step(work, *apt, "source", "--download-only", pin.name)
+        step(work, *private_apt(work, "deb-src"), "source", "--download-only", pin.name)
         unpack(work / f"{pin.name}_{pin.version}.orig.tar.gz", pin, target)
+
+
+def cached_packages(names: tuple[str, ...], cache: pathlib.Path) -> pathlib.Path:
+    """For Debian's packages that conflict with installed ones. @returns the root below which they are unpacked"""
+    root = cache.resolve() / names[0]
+    if not root.exists():
+        root.parent.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(prefix="partial-", dir=root.parent) as directory:
+            work = pathlib.Path(directory)
+            step(work, *private_apt(work, "deb"), "download", *names)
+            for package in work.glob("*.deb"):
+                step(work, "dpkg", "--extract", package, "root")
+            (work / "root").rename(root)
+    return root

@@ -6,6 +6,7 @@
 #include "net/kafka/rules/group_messages.hpp"
 #include "net/kafka/rules/log_messages.hpp"
 #include "net/kafka/rules/tool_messages.hpp"
+#include "net/kafka/rules/transaction_messages.hpp"
 #include "storage/kafka/crc32c.hpp"
 #include "storage/kafka/record_batch.hpp"
 
@@ -49,8 +50,6 @@ private:
       return write_list_offsets(out_, read_list_offsets(in_));
     case api::delete_records:
       return write_delete_records(out_, read_delete_records(in_));
-    case api::init_producer_id:
-      return out_.text(read_init_producer_id(in_));
     case api::metadata:
       return write_metadata(out_, {}, read_metadata(in_));
     case api::describe_cluster:
@@ -96,6 +95,24 @@ private:
           out_, {.path = "/", .topics = read_named_partitions(in_).value_or(described_topics{})});
     case api::describe_producers:
       return write_producers(out_, read_named_partitions(in_).value_or(described_topics{}));
+    default:
+      return transaction_api();
+    }
+  }
+
+  void transaction_api() {
+    const auto key = header_.key;
+    switch (key) {
+    case api::init_producer_id:
+    case api::add_offsets_to_txn:
+    case api::end_txn:
+      return write_transaction_response(key, out_, {}, read_transaction_request(key, in_).producer);
+    case api::add_partitions_to_txn:
+      return write_add_partitions(out_, read_transaction_request(key, in_).topics);
+    case api::list_transactions:
+      return write_list_transactions(out_, {}, read_list_transactions(in_), {});
+    case api::describe_transactions:
+      return write_describe_transactions(out_, read_describe_transactions(in_));
     default:
       return group_api();
     }
