@@ -8,6 +8,7 @@ from steps.backing_up import restore
 from steps.consuming import protocol_for, read
 from steps.declaring import set_group
 from steps.publishing import LARGE, decide
+from steps.transacting import LEDGER, await_outcomes, end_transaction
 from world import LEASE, MISSING, World
 
 TIMERS = 2.5  # seconds after which every short delay, time to live and retention has had its effect
@@ -22,6 +23,10 @@ def settle_down(world: World) -> set[int]:
         restore(world)
     if world.is_faulty:
         world.heal()
+        ended = time.monotonic()
+    if LEDGER in world.oracle.topics:
+        end_transaction(world)
+        await_outcomes(world)
         ended = time.monotonic()
     for topic in list(world.oracle.topics.values()):
         decide(world, topic)

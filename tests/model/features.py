@@ -7,7 +7,7 @@ PROTOCOLS = ["native", "amqp", "http", "kafka"]
 HABITS = ["hold", "reject", "disconnect", "defaults"]
 # Of messages, groups and topics. `keep` and `retention` are a topic's minimum and maximum retention.
 PROPERTIES = ["delays", "expiry", "priorities", "limits", "filters", "broadcast", "half_messages", "large", "keep", "retention",
-              "group_settings"]
+              "group_settings", "transactions"]
 OF_QUEUES = ["queues", "policies", "dead_letter_exchanges", "quorum", "streams", "exclusive"]
 # Of operators. `copy` is `waybill copy`; `takeover` starts from standbys; `zookeeper` empties it or rolls it back.
 OPERATIONS = ["seek", "purge", "delete", "trash", "redrive", "copy", "backup", "takeover"]

@@ -48,6 +48,9 @@ class World:
         self.instances: dict[str, Process] = {}  # of broadcasts, by topic
         self.known_trash: set[str] = set()  # the items of topics that were deleted for good reason
         self.has_timers = False
+        self.has_transactions = False
+        self.open_transaction: Callable[[bool], bool] | None = None  # commits or aborts it
+        self.is_resolving = False  # the oracle does not know a transaction's outcome yet, so it can judge no delivery
         self.repairs: list[Callable[[], object]] = []  # what `heal` has to do, beside starting processes
         self.is_faulty = False
         self.is_wrecked = False  # all disks are lost, and nothing is restored yet
@@ -107,12 +110,19 @@ class World:
                     return False
                 if deadline and time.monotonic() > deadline:
                     raise Finding(f"refused with {refused.code}", f"without any fault: {refused}") from None
+                if refused.code in ("overloaded", "timed_out") and not self.is_faulty:  # a seek waits for held positions
+                    self.roll_back_transactions()
             self.heal()
             deadline = deadline or time.monotonic() + RECOVERY_TIMEOUT / 2
             time.sleep(0.2)
 
     def command(self, *words: object, refusals: Iterable[str] = MISSING, timeout: int = 5) -> bool:
         return self.insist(lambda: self.native().call(*words, timeout=timeout), refusals)
+
+    def roll_back_transactions(self) -> None:
+        with contextlib.suppress(Refused):
+            for each in self.native().call("transaction", "list") if self.has_transactions else ():
+                self.native().call("transaction", "rollback", each["receipt"])
 
     def require(self, *words: object) -> None:
         """For a command that needs no cluster."""
@@ -168,6 +178,8 @@ class World:
             topic.settle(reading.group, reading.numbers(), reading.outcome, reading.answered)
 
     def poll_holders(self) -> None:
+        if self.is_resolving:
+            return
         if self.is_faulty:
             self.apply_settings()  # a subscription may have had no credit when the last messages came
         for holder, _ in list(self.holders):

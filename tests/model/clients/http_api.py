@@ -22,7 +22,7 @@ def request(address: str, method: str, path: str, body: str = "", headers: dict[
         with OPENER.open(prepared, timeout=timeout) as response:
             return json.loads(response.read() or "null")
     except urllib.error.HTTPError as refused:
-        raise Refused(str(refused.code), f"{method} {path}: {refused.read()[:400]!r}") from None
+        raise Refused(str(refused.code), f"{method} {path}: {refused.read()[:800]!r}") from None
     except (OSError, http.client.HTTPException) as error:
         raise Refused("unreachable", error) from None
 

@@ -39,8 +39,8 @@ def publish(address: str, batch: Batch) -> None:
         producer.flush(TIMEOUT + 1)
 
 
-def consume(address: str, reading: Reading, partitions: int) -> None:
-    """As a member. Only the outcome `ack` commits."""
+def consume(address: str, reading: Reading, partitions: int) -> dict[int, int]:
+    """As a member. Only the outcome `ack` commits. @returns the next offset of each partition that had records"""
     member = confluent_kafka.Consumer({
         "bootstrap.servers": address, "group.id": reading.group, "auto.offset.reset": "earliest", "enable.auto.commit": False,
         "enable.partition.eof": True, "fetch.wait.max.ms": 50, "session.timeout.ms": 6000, "heartbeat.interval.ms": 300,
@@ -64,6 +64,7 @@ def consume(address: str, reading: Reading, partitions: int) -> None:
             done = member.commit(offsets=[confluent_kafka.TopicPartition(reading.topic, *each) for each in offsets.items()],
                                  asynchronous=False)
             reading.answered = not any(each.error for each in done)
+    return offsets
 
 
 def follow_with_librdkafka(address: str, reading: Reading, meanwhile: Callable[[], None]) -> None:

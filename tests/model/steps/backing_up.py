@@ -68,6 +68,7 @@ def lose_everything(world: World) -> None:
     world.heal()
     for topic in list(world.oracle.topics.values()):
         world.stop_clients(topic)
+    world.open_transaction = None
     world.disturb(*world.cluster.nodes)
     world.cluster.kill()
     world.check_owner()

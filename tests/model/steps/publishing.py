@@ -63,7 +63,7 @@ def send(world: World, topic: Topic, via: str, node: int, batch: Batch) -> None:
 @step("half_messages", weight=3, after="publish", outcome=Choice("commit", "commit", "rollback"), count=Choice(1, 3, 100))
 def decide(world: World, topic: Topic, outcome: str = "commit", count: int = 100) -> bool:
     """The oldest undecided messages. If a commit is refused, only retention is an excuse."""
-    messages = [each for each in topic.messages if each.state == UNDECIDED][:count]
+    messages = [each for each in topic.messages if each.state == UNDECIDED and each.receipt][:count]
     receipts = "".join(f"{each.receipt}\n" for each in messages)
     for message in messages:
         message.state = CONFIRMED if outcome == "commit" else ROLLED_BACK
