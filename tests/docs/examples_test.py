@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The examples of docs/filters.md and docs/transactions.md succeed on a node, and print what the pages show.
+"""The examples of the pages on filters and transactions succeed on a node, and print what the pages show.
 
 Example: tests/docs/examples_test.py --bin build/release/apps
 """
@@ -18,7 +18,7 @@ from support.transcript import matches, steps  # noqa: E402
 def main() -> None:
     with a_node(parse_bin(__doc__).resolve(), "manual") as (cli, work):
         environment = cli.environment | {"PATH": f"{cli.program.parent}{os.pathsep}{os.environ['PATH']}"}
-        for page in ("filters.md", "transactions.md"):
+        for page in ("filters.md", "transactions.md", "atomic.md"):
             examples = list(steps(ROOT / "docs" / page))
             must(f"{page} has examples", examples)
             for command, shown in examples:
