@@ -243,11 +243,10 @@ void add_delivery_kinds(keys& to) {
       "delivery.undecided-max", "messages", {1, 100'000},
       "Maximum prepared messages without a decision per partition.",
       "Further prepares are refused with overloaded and can be retried.", near));
-  // 50,000 ranges are always remembered, and the alarm ends only below 70 % of the limit.
   to.push_back(count<g, &m::rolled_back_ranges_max>(
-      "delivery.rolled-back-ranges-max", "ranges", {75'000, 1'000'000},
-      "Maximum ranges of rolled-back messages per partition; beyond the newest 50000, a range is "
-      "forgotten when no earlier message is needed.",
+      "delivery.rolled-back-ranges-max", "ranges", {20, 1'000'000},
+      "Maximum ranges of rolled-back messages per partition that are not in the state store; above "
+      "60% of this, the oldest move there once every group has passed them.",
       "Further prepares are refused with overloaded and can be retried.", near));
   to.push_back(span<g, &m::undecided_alarm_after>(
       "delivery.undecided-alarm-after", milliseconds{0}, 30 * day,

@@ -169,6 +169,21 @@ struct DecisionRecord {
   committed @0 :List(OffsetRange);
   rolledBack @1 :List(OffsetRange);
   steps @2 :List(TransactionStep);   # apply afterwards, in this order
+  pages @3 :List(PageChange);        # likewise; from format 4 on
+}
+
+struct PageChange {
+  action @0 :UInt8;                  # 1 store, 2 unload, 3 load
+  end @1 :UInt64;                    # of the page
+  rolledBack @2 :List(OffsetRange);  # for load
+}
+
+struct RollbackPage {
+  # The rolled-back messages of `span`, which the state store has.
+  span @0 :OffsetRange;
+  ranges @1 :UInt64;
+  messages @2 :Tally;
+  loaded @3 :Bool;                   # the checkpoint has them too
 }
 
 struct RetentionRecord {
@@ -415,6 +430,7 @@ struct Transactions {
   expired @6 :Tally;                        # rolled back by retention
   parts @7 :TransactionParts;               # their messages are undecided too
   home @8 :TransactionHome;
+  pages @9 :List(RollbackPage);             # ascending
 }
 
 struct TrashItem {

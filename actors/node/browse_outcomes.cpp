@@ -18,12 +18,15 @@ message_offset visible_end(const transaction_table& table, const browse_wish& wi
       .value_or(log_end);
 }
 
-void add_outcomes(browsed_messages& found, const transaction_table& table,
-                  const browse_wish& wish) {
+result<void> add_outcomes(browsed_messages& found, rollback_pager& rollbacks,
+                          const browse_wish& wish) {
   offset_set hidden;
   for (const auto& [messages, stored] : std::exchange(found.transactions, {}))
     for (auto each = messages.first; each < messages.end; each = after(each)) {
-      const auto outcome = outcome_of(table, each, stored);
+      const auto state = rollbacks.state_of(each);
+      if (!state)
+        return state.error();
+      const auto outcome = outcome_of(state, stored);
       if (outcome == message_outcome::committed)
         continue;
       append_outcome(found.transactions, each, outcome);
@@ -31,11 +34,12 @@ void add_outcomes(browsed_messages& found, const transaction_table& table,
         hidden.add(just(each));
     }
   if (hidden.empty())
-    return;
+    return {};
   for (auto& each : found.found)
     std::erase_if(each.messages, [&hidden](const auto& m) { return hidden.contains(m.offset); });
   std::erase_if(found.found, [](const chunk& each) { return each.messages.empty(); });
   found.entries.clear(); // they do not match the chunks now, and such a client reads none
+  return {};
 }
 
 } // namespace waybill

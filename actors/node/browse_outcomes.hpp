@@ -3,6 +3,7 @@
 
 #include "actors/messages.hpp"
 #include "actors/rules/books/outcomes.hpp"
+#include "actors/rules/replication/rollback_pager.hpp"
 
 namespace waybill {
 
@@ -13,7 +14,8 @@ namespace waybill {
                                          message_offset log_end);
 
 /// Leaves in `transactions` the messages that are not committed, with their outcomes, and removes
-/// those messages if `wish` must not show them.
-void add_outcomes(browsed_messages& found, const transaction_table& table, const browse_wish& wish);
+/// those messages if `wish` must not show them. @errors those of `rollbacks`
+[[nodiscard]] result<void> add_outcomes(browsed_messages& found, rollback_pager& rollbacks,
+                                        const browse_wish& wish);
 
 } // namespace waybill

@@ -34,7 +34,7 @@ namespace waybill {
 
 [[nodiscard]] trash_entry entry_of(const trash_item& item);
 /// The dead letters whose bodies belong to a state, by group and ascending: those that the groups
-/// hold, and those in the trash.
+/// hold, those in the trash, and the pages of rollbacks.
 [[nodiscard]] std::map<std::string, std::vector<message_offset>>
 stored_dead_letters(const partition_snapshot& state);
 /// Whether a release that knows only format 3 would misread it.

@@ -14,6 +14,45 @@ void put_tally(format::Tally::Builder out, const tally& from) {
 }
 tally take_tally(format::Tally::Reader in) { return {in.getCount(), in.getSum()}; }
 
+void put_pages(capnp::List<format::RollbackPage>::Builder out,
+               const std::vector<rollback_page>& from) {
+  for (unsigned i = 0; i < out.size(); ++i) {
+    detail::put(out[i].initSpan(), from[i].span);
+    out[i].setRanges(from[i].ranges);
+    put_tally(out[i].initMessages(), from[i].messages);
+    out[i].setLoaded(from[i].is_loaded);
+  }
+}
+std::vector<rollback_page> take_pages(capnp::List<format::RollbackPage>::Reader in) {
+  std::vector<rollback_page> all;
+  for (const auto each : in) {
+    const auto span = detail::take(each.getSpan());
+    if (!all.empty() && all.back().span.end > span.first)
+      throw bad_content{"the pages of rollbacks do not ascend"};
+    all.push_back({span, each.getRanges(), take_tally(each.getMessages()), each.getLoaded()});
+  }
+  return all;
+}
+
+void put_pages(capnp::List<format::PageChange>::Builder out, const std::vector<page_change>& from) {
+  for (unsigned i = 0; i < out.size(); ++i) {
+    out[i].setAction(static_cast<std::uint8_t>(from[i].action));
+    out[i].setEnd(from[i].end.value);
+    put_ranges(out[i].initRolledBack(static_cast<unsigned>(from[i].rolled_back.size())),
+               from[i].rolled_back);
+  }
+}
+std::vector<page_change> take_pages(capnp::List<format::PageChange>::Reader in) {
+  std::vector<page_change> all;
+  for (const auto each : in) {
+    const auto action = static_cast<page_action>(each.getAction());
+    if (action < page_action::store || action > page_action::load)
+      throw bad_content{"a page of rollbacks has an action that is not known here"};
+    all.push_back({action, message_offset{each.getEnd()}, take_ranges(each.getRolledBack())});
+  }
+  return all;
+}
+
 } // namespace
 
 void put(format::Transactions::Builder out, const transactions_snapshot& from) {
@@ -39,6 +78,8 @@ void put(format::Transactions::Builder out, const transactions_snapshot& from) {
     put(out.initParts(), from.parts);
   if (from.home != home_snapshot{})
     put(out.initHome(), from.home);
+  if (!from.pages.empty())
+    put_pages(out.initPages(static_cast<unsigned>(from.pages.size())), from.pages);
 }
 
 transactions_snapshot take(format::Transactions::Reader in) {
@@ -49,7 +90,8 @@ transactions_snapshot take(format::Transactions::Reader in) {
                                         .rolled_back = take_tally(in.getRolledBack()),
                                         .expired = take_tally(in.getExpired())},
                              .parts = take(in.getParts()),
-                             .home = take(in.getHome())};
+                             .home = take(in.getHome()),
+                             .pages = take_pages(in.getPages())};
   for (const auto each : in.getUndecided()) {
     const message_offset offset{each.getOffset()};
     if (!into.undecided.empty() && into.undecided.rbegin()->first >= offset)
@@ -73,6 +115,8 @@ std::string encode(const decision_record& r) {
   detail::put_ranges(out.initRolledBack(static_cast<unsigned>(r.rolled_back.size())),
                      r.rolled_back);
   detail::put_steps(out, r.steps);
+  if (!r.pages.empty())
+    detail::put_pages(out.initPages(static_cast<unsigned>(r.pages.size())), r.pages);
   return detail::flatten(builder);
 }
 
@@ -80,7 +124,8 @@ result<decision_record> decode_decision_record(std::string_view bytes) {
   const auto read = [](detail::flat_message& message) -> result<decision_record> {
     const auto in = message.root<format::DecisionRecord>();
     return decision_record{detail::take_ranges(in.getCommitted()),
-                           detail::take_ranges(in.getRolledBack()), detail::take_steps(in)};
+                           detail::take_ranges(in.getRolledBack()), detail::take_steps(in),
+                           detail::take_pages(in.getPages())};
   };
   return detail::read_flat<decision_record>(bytes, ec::damaged, "the decision record", read);
 }

@@ -168,6 +168,8 @@ stored_dead_letters(const partition_snapshot& state) {
     for (const auto& range : item.dead_letters)
       for (auto offset = range.first; offset < range.end; offset = after(offset))
         stored[item.label.group].push_back(offset);
+  for (const auto& page : state.transactions.pages)
+    stored[std::string{rollback_pages_group}].push_back(page.span.end);
   for (auto& [group, offsets] : stored)
     if (!std::ranges::is_sorted(offsets))
       std::ranges::sort(offsets);
@@ -177,7 +179,7 @@ stored_dead_letters(const partition_snapshot& state) {
 bool needs_format_4(const partition_snapshot& state) {
   return state.trash != trash_snapshot{} || !state.unclaimed.empty() || !state.unkept.empty() ||
          state.transactions.parts != parts_snapshot{} ||
-         state.transactions.home != home_snapshot{} ||
+         state.transactions.home != home_snapshot{} || !state.transactions.pages.empty() ||
          std::ranges::any_of(state.groups,
                              [](const auto& each) { return each.policy.has_strict_filter; });
 }
@@ -206,7 +208,7 @@ bool needs_format_4(const entry& e) {
   }
   case entry_kind::decision: {
     const auto record = decode_decision_record(e.body.view());
-    return record && !record->steps.empty();
+    return record && !(record->steps.empty() && record->pages.empty());
   }
   default:
     return false;

@@ -1,4 +1,5 @@
 """Checks the bodies of entries: docs/internals/format.md, section 5."""
+import re
 import struct
 from typing import Any
 
@@ -6,6 +7,9 @@ import zstandard  # type: ignore
 
 from entries import Entry
 from flat_array import Capnp
+
+ROLLBACK_PAGES = "/rollbacks"  # the group under which they are stored
+PART_PRODUCER = re.compile(rb"waybill\.transactions/.+|waybill-kafka\.\d+")
 
 
 def plain_batch(batch: bytes) -> bytes:
@@ -56,7 +60,8 @@ def check_body(e: Entry) -> None:
         found = len(message.structs(message.pointer(message.root(), 0)))
         if found != e.messages:
             raise ValueError(f"{found} messages in the batch, {e.messages} in the header")
-        if e.kind == 10 and len(message.structs(message.pointer(message.root(), 2))) != found:
+        has_names = e.kind == 10 and not PART_PRODUCER.fullmatch(e.body[32:32 + name])
+        if has_names and len(message.structs(message.pointer(message.root(), 2))) != found:
             raise ValueError("a prepared batch without one transaction name for each message")
 
 
@@ -75,6 +80,28 @@ def check_decision(record: Capnp, e: Entry) -> None:
         for each in record.structs(record.pointer(record.root(), outcome)):
             if not record.integer(each, 0) < record.integer(each, 8) <= e.first_offset:
                 raise ValueError("a decision about messages that are not there")
+    for step in record.structs(record.pointer(record.root(), 2)):
+        if not 1 <= record.integer(step, 0, "<B") <= 13:
+            raise ValueError("a step of a transaction with an unknown action")
+        acks = record.pointer(step, 4)
+        if acks and any(record.integer(each, 8) > e.first_offset for each in record.structs(record.pointer(acks, 1))):
+            raise ValueError("a transaction holds messages that are not there")
+    for change in record.structs(record.pointer(record.root(), 3)):
+        if record.integer(change, 0, "<B") not in (1, 2, 3) or record.integer(change, 8) > e.first_offset:
+            raise ValueError("no change of a page of rollbacks")
+
+
+def offsets_of(record: Capnp, offset_range: Any) -> range:
+    return range(record.integer(offset_range, 0), record.integer(offset_range, 8))
+
+
+def check_pages(state: Capnp, table: Any) -> None:
+    """Section 5: a checkpoint has the rolled-back ranges of its loaded pages, and none of the others."""
+    firsts = [state.integer(each, 0) for each in state.structs(state.pointer(table, 1))]
+    for page in state.structs(state.pointer(table, 8)):
+        span = offsets_of(state, state.pointer(page, 0))
+        if sum(first in span for first in firsts) != state.integer(page, 0) * (state.integer(page, 8, "<B") & 1):
+            raise ValueError(f"the rollbacks before {span.stop} do not match their page")
 
 
 def check_transactions(state: Capnp, needed: list[tuple[int, int]]) -> None:
@@ -83,6 +110,14 @@ def check_transactions(state: Capnp, needed: list[tuple[int, int]]) -> None:
     if table is None:
         return
     undecided = [state.integer(each, 0) for each in state.structs(state.pointer(table, 0))]
+    parts, home = state.pointer(table, 6), state.pointer(table, 7)
+    for row in state.structs(home and state.pointer(home, 0)):
+        if (state.integer(row, 1, "<B") == 1) != (state.integer(state.pointer(row, 0), 16) in undecided):
+            raise ValueError("a transaction and its anchor have different states")
+    for part in state.structs(parts and state.pointer(parts, 0)):
+        for each in state.structs(state.pointer(part, 3)):
+            undecided += offsets_of(state, state.pointer(each, 0))
+    check_pages(state, table)
     if not all(any(first <= offset < end for first, end in needed) for offset in undecided):
         raise ValueError("an undecided message is not needed")
     tallies = [state.pointer(table, number) for number in range(2, 6)]

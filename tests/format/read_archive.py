@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 sys.dont_write_bytecode = True
 import read_data_directory  # noqa: E402  (beside this file)
-from bodies import check_body  # noqa: E402
+from bodies import ROLLBACK_PAGES, check_body  # noqa: E402
 from entries import Hash, Partition, read_entry, xxh3  # noqa: E402
 from flat_array import Capnp  # noqa: E402
 
@@ -92,7 +92,7 @@ def end_state(log: Log, at: Point) -> None:
     require((tuple(found[0]), found[1]) == ((at.position, at.epoch, *at.hash), at.next_offset),
             "the checkpoint is not where the table says")
     require(log.state < at.position <= log.end.position, "a state lies outside its log")
-    log.state, log.dead_letters = at.position, collections.Counter(log.letters)
+    log.state, log.dead_letters = at.position, collections.Counter(each for each in log.letters if each != ROLLBACK_PAGES)
 
 
 class Base:

@@ -23,7 +23,7 @@ import plyvel
 
 sys.dont_write_bytecode = True
 import segments  # noqa: E402  (beside this file)
-from bodies import check_body, check_transactions  # noqa: E402
+from bodies import ROLLBACK_PAGES, check_body, check_transactions  # noqa: E402
 from entries import read_entry, xxh3  # noqa: E402
 from flat_array import Capnp  # noqa: E402
 from segments import Record  # noqa: E402
@@ -415,7 +415,8 @@ def read_partition(id, copy, logs, state, say):
         f"{state['e'][id].u64() if id in state['e'] else 0}, ends at {epoch}.{last}."
         f"{digest[0]:016x}{digest[1]:016x}, {live} messages live, {gone} dropped in "
         f"{len(ranges)} ranges{', closed' if closings else ''}")
-    letters = state["l"].get((id, copy), [])
+    stored = state["l"].get((id, copy), [])
+    letters = [each for each in stored if each[0] != ROLLBACK_PAGES]
     for group, offset in letters:
         say(f"  dead letter of {group}: offset {offset}")
     for group, begun, target, offsets, in_doubt in under_way:
@@ -442,6 +443,7 @@ def read_partition(id, copy, logs, state, say):
     return {"topic": topics.get(id[0], f"{id[0]:016x}"), "partition": id[1], "live": live,
             "dropped": gone, "confirmed": confirmed, "last_index": last, "closed": bool(closings),
             "batch_bytes": sum({e.index: len(e.body) for e in logs[id] if e.kind == 2}.values()),
+            "rollback_pages": len(stored) - len(letters),
             "dead_letters": collections.Counter(group for group, _ in letters)}
 
 

@@ -40,7 +40,8 @@ private:
   [[nodiscard]] caf::result<T> ask_auditor(Question... question) const;
   template <class T, class... Question>
   [[nodiscard]] caf::result<T> ask_backup_service(Question... question) const;
-  [[nodiscard]] browsed_ptr with_groups(browsed_messages found, const browse_wish& wish) const;
+  [[nodiscard]] result<browsed_ptr> with_groups(browsed_messages found,
+                                                const browse_wish& wish) const;
 
   const leader_scope& scope_;
   served_partition& served_;

@@ -188,7 +188,7 @@ caf::result<verify_result> replica_books::verify(message_offset offset, const lo
           survey->afterwards = [this, why = *damage] { leader_.cannot_read(why); };
         if (leader_.is_serving() && offset < leader_.state().next_offset())
           survey->transaction =
-              outcome_of(leader_.state().groups().transactions(), offset, found->transaction);
+              outcome_of(leader_.rollbacks().state_of(offset), found->transaction);
         survey->take(0, found);
       });
   return promise;

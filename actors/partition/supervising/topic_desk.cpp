@@ -145,6 +145,13 @@ std::optional<failure> topic_desk::check_create(const std::string& name,
                                                 const topic_wish& wish) const {
   if (auto why = check_room(name, wish.partitions))
     return why;
+  // New homes would take the name from those that know the outcomes of the restored parts.
+  if (name == transactions_topic)
+    for (const auto& [id, each] : known_topics(*all_.scope.node->data))
+      if (each.name == name && !each.record.deleted && all_.topics.find(id) == nullptr)
+        return failure{ec::partition_offline,
+                       "this node has replicas of " + name +
+                           " that await adoption: run `waybill cluster adopt`, and try again"};
   if (auto why = check_trash_setting(wish.retention, *all_.scope.node))
     return why;
   if (auto why = check_kafka_options(wish.kafka, *all_.scope.node))

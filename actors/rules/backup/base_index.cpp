@@ -91,9 +91,11 @@ result<void> base_index::add(const file_contents& file) {
     bytes += section.bytes;
   }
   last = file.self;
-  if (file.reached != wall_time{})
+  if (file.reached != wall_time{}) {
+    cut_files.push_back(last.number);
     for (const auto id : std::exchange(beyond_cut, {}))
       partitions[id].cut = partitions[id].log.end().at.index;
+  }
   reached = std::max(reached, file.reached);
   if (completed == wall_time{})
     completed = file.reached;

@@ -1,5 +1,5 @@
 // What a base of an archive holds, as the tables of contents of its files add up. Its size follows
-// the partitions, gaps, states and catalogs, and not the entries. Pure.
+// the partitions, gaps, states, catalogs and claims, and not the entries. Pure.
 // Source: docs/internals/archive.md.
 #pragma once
 
@@ -63,7 +63,8 @@ struct base_index {
   std::map<topic_id, archived_topic> topics{};
   std::map<partition_id, archived_partition> partitions{}; ///< those that have sections
   std::vector<archived_catalog> catalogs{};                ///< each differs from the one before
-  std::set<partition_id> beyond_cut{}; ///< those that have entries in later files
+  std::set<partition_id> beyond_cut{};    ///< those that have entries in later files
+  std::vector<std::uint64_t> cut_files{}; ///< the numbers of the files that have a claim
 
   /// Adds the next file. After an error the index is useless.
   /// @errors `damaged`, worded to follow the file's name

@@ -8,12 +8,28 @@
 
 #include "actors/rules/backup/shipping.hpp"
 
+#include <functional>
 #include <map>
 
 namespace waybill {
 
-/// Whether the entry may take messages from a group because they have arrived elsewhere.
+/// The entries of other partitions without which this one is never restored, or a transaction would
+/// be torn. They were committed before it was appended.
+[[nodiscard]] std::vector<named_entry> entries_named_by(const entry& e);
+
+/// Whether the entry names others, or may take messages from a group because they have arrived
+/// elsewhere.
 [[nodiscard]] bool may_settle(const entry& e);
+
+/// The last entry of each partition's log that is included.
+using last_entries = std::map<partition_id, log_index>;
+/// Answers what a partition's entries up to this one name. It may leave out what it has answered
+/// before, and what is known to be included.
+using name_reader = std::function<result<std::vector<named_entry>>(const named_entry& last)>;
+
+/// Extends the logs until they include all that their entries name. Partitions that `ends` lacks
+/// count as deleted. @errors those of `read`
+[[nodiscard]] result<last_entries> with_named_entries(last_entries ends, const name_reader& read);
 
 /// The commit positions of the partitions that have a leader. They are read one after the other, so
 /// they are no cut.
@@ -25,8 +41,9 @@ struct listed_commit {
 using commit_listing = std::map<partition_id, listed_commit>;
 
 /// A cut at or after `second`, from three listings that were read in this order. It reads the
-/// entries between the first and the third.
-/// @errors those of the source; `not_found`: it has deleted some of those entries
+/// entries between the first and the third, and those that they name.
+/// @errors those of the source; `not_found`: it has deleted some of those entries, or a leader has
+/// just begun
 [[nodiscard]] result<commit_listing> find_cut(const commit_listing& first,
                                               const commit_listing& second, commit_listing third,
                                               shipping_source& source);

@@ -85,9 +85,10 @@ result<void> replica_builder::apply(std::span<const entry> entries) {
     const auto changes = states_.at(e.partition).apply(e, {}, nullptr);
     if (observer_)
       observer_(e, changes);
-    if (!changes.letters.empty())
-      if (auto written = data_.write_dead_letters(changes.letters); !written)
-        return written;
+    for (const auto* const each : {&changes.letters, &changes.pages})
+      if (!each->empty())
+        if (auto written = data_.write_dead_letters(*each); !written)
+          return written;
   }
   return {};
 }

@@ -2,7 +2,7 @@
 // runs that are settled, which the store must know as dropped before it takes any entry.
 #include "actors/rules/backup/restoration.hpp"
 
-#include "actors/rules/backup/cut.hpp"
+#include "actors/rules/backup/named_ends.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -53,7 +53,8 @@ void restoration::survey(partition_plan& plan, const archive_section& section) {
     return;
   }
   plan.end = run.to;
-  plan.has_passed_until = until_ && run.to.stamped > *until_ && run.to.at.index > plan.start;
+  plan.has_passed_until = until_ && run.to.stamped > *until_ && run.to.at.index > plan.start &&
+                          run.to.at.index >= plan.named;
   if (!plan.reads(run))
     return;
   bytes_ += section.bytes;
@@ -61,7 +62,27 @@ void restoration::survey(partition_plan& plan, const archive_section& section) {
     plan.filled.append(run);
 }
 
+result<void> restoration::plan_transactions(std::span<const partition_id> partitions) {
+  const auto& index = from_.index();
+  if (std::ranges::none_of(index.topics,
+                           [](const auto& each) { return each.second.name == transactions_topic; }))
+    return {};
+  if (!until_) {
+    has_whole_transactions_ = ends_at_cut_ || index.beyond_cut.empty();
+    return {};
+  }
+  const auto found = find_named_ends(from_, partitions, *until_);
+  if (!found)
+    return found.error();
+  for (const auto& [id, last] : found->ends)
+    plans_[id].named = last;
+  has_whole_transactions_ = found->is_complete;
+  return {};
+}
+
 result<std::vector<restore_gap>> restoration::plan(std::span<const partition_id> partitions) {
+  if (const auto planned = plan_transactions(partitions); !planned)
+    return planned.error();
   const auto& archived = from_.index().partitions;
   for (const auto id : partitions) {
     auto& each = plans_[id];
@@ -166,7 +187,7 @@ result<void> restoration::take(const archive_section& section, const section_ref
       plan.unfilled.push_back(std::move(e));
       plan.unfilled_bytes += bytes;
       unfilled_bytes_ += bytes;
-    } else if (!until_ || e.stamped <= *until_) {
+    } else if (!until_ || e.stamped <= *until_ || e.index <= plan.named) {
       if (auto finished = finish_filling(id, plan, to); !finished)
         return finished;
       unappended_.push_back(std::move(e));

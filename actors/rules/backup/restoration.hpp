@@ -37,7 +37,8 @@ public:
     cut,       ///< after the base's last cut, a log goes on only until it would settle messages
     everything ///< each log is restored as far as it is complete
   };
-  /// @param until entries with a later stamp are left out, whatever `most` is
+  /// @param until entries with a later stamp are left out, whatever `most` is, unless a
+  ///   restored entry names them
   restoration(base_source& from, std::optional<wall_time> until, extent most = extent::everything)
       : from_{from}, until_{until}, ends_at_cut_{!until && most == extent::cut} {}
 
@@ -57,6 +58,8 @@ public:
                                    const progress_handler& progress);
   /// The partitions of which `write` has left out entries after the cut.
   [[nodiscard]] std::vector<partition_id> shortened() const;
+  /// False: a restored entry may name one that is not restored. @pre `plan` has succeeded
+  [[nodiscard]] bool has_whole_transactions() const { return has_whole_transactions_; }
 
 private:
   struct partition_plan {
@@ -66,6 +69,7 @@ private:
     shipped_log filled{};                  ///< the runs up to the state that are worth reading
     log_point end{};                       ///< the last run to be read, which `until` may cut
     log_index cut{};
+    log_index named{}; ///< restored even if it is later than `until`
     bool has_gap = false, has_passed_until = false, is_shortened = false;
     bool is_filling = false;
     std::vector<entry> unfilled{};
@@ -80,6 +84,7 @@ private:
   };
 
   [[nodiscard]] const archived_state* choose_state(const archived_partition& of) const;
+  [[nodiscard]] result<void> plan_transactions(std::span<const partition_id> partitions);
   void survey(partition_plan& plan, const archive_section& section);
   [[nodiscard]] result<void> begin(partition_id id, partition_plan& plan, const output& to);
   [[nodiscard]] result<void> take(const archive_section& section, const section_ref& where,
@@ -92,6 +97,7 @@ private:
   base_source& from_;
   std::optional<wall_time> until_;
   bool ends_at_cut_;
+  bool has_whole_transactions_ = true;
   std::map<partition_id, partition_plan> plans_;
   std::uint64_t bytes_ = 0;
   std::vector<entry> unappended_;

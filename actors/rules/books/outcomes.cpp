@@ -1,8 +1,6 @@
 // Combines what the log and the leader's table know of a prepared message.
 #include "actors/rules/books/outcomes.hpp"
 
-#include "actors/rules/delivery/transaction_table.hpp"
-
 namespace waybill {
 
 void append_outcome(std::vector<outcome_range>& to, message_offset offset,
@@ -13,9 +11,8 @@ void append_outcome(std::vector<outcome_range>& to, message_offset offset,
     to.push_back({just(offset), outcome});
 }
 
-message_outcome outcome_of(const transaction_table& table, message_offset offset,
-                           message_outcome stored) {
-  switch (table.state_of(offset)) {
+message_outcome outcome_of(const result<transaction_state>& known, message_outcome stored) {
+  switch (known ? *known : transaction_state::unknown) {
   case transaction_state::undecided:
     return message_outcome::undecided;
   case transaction_state::rolled_back:

@@ -109,6 +109,11 @@ struct groups_state::content {
   bool apply(const transaction_step& step, const entry& e, groups_listener* listener);
   [[nodiscard]] bool may_hold(const transaction_step& step);
 
+  /// @returns the page's ranges; empty: the change has no effect
+  std::vector<offset_range> apply(const page_change& change, message_offset end_max);
+  /// Adds the unloaded pages to what a group cannot get. The leader loads those that it should get.
+  [[nodiscard]] offset_set with_unloaded(offset_set gone) const;
+
   // ---- groups_discards.cpp
   /// The only way in which unacknowledged messages are released. They go to the trash if the terms
   /// say so. @param g null: no group has them
@@ -130,7 +135,8 @@ struct groups_state::content {
   void restore(const group_record& r, groups_listener* listener);
   void release(const group_record& r);
 
-  [[nodiscard]] seek_effect effect_of(const group& g, const group_record& seek) const;
+  [[nodiscard]] seek_effect effect_of(const group& g, const group_record& seek,
+                                      const std::vector<offset_range>& unloaded) const;
   void create(const group_record& r, groups_listener* listener);
   void remove(group& g, const group_record& r, groups_listener* listener);
   void seek(group& g, const group_record& r, groups_listener* listener);

@@ -117,7 +117,9 @@ void groups_state::content::discard_backlog(message_offset end, discard_cause ca
   auto waiting = groups.empty() ? settled_in_common().outside(before) : unclaimed.inside(before);
   for (const auto& [name, each] : groups) // a group that still needs them decides by itself
     waiting = common(waiting, each.settled().inside(before));
-  discard(nullptr, {cause, terms, waiting});
+  discard(nullptr, {cause, terms, without(waiting, transactions.unloaded())});
+  if (groups.empty() && !transactions.pages().empty())
+    settled_by_all.add(before); // with the pinned rollbacks
   trash.seal_below(before.end);
   for (const auto& range : waiting) {
     settled_by_all.add(range);

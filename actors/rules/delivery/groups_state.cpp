@@ -79,7 +79,7 @@ void groups_state::content::prune() {
 }
 
 void groups_state::content::prune_rollbacks() {
-  if (transactions.rolled_back().range_count() <= transaction_table::rollbacks_remembered)
+  if (transactions.remembered_ranges() <= transaction_table::rollbacks_remembered)
     return;
   auto needed_from = std::min(kept_from.value_or(next), transactions.retention_end());
   if (!transactions.undecided_offsets().empty())
@@ -164,7 +164,7 @@ void groups_state::content::create(const group_record& r, groups_listener* liste
                           : offset_ranges{};
   const auto waiting = without(passed, settled_by_all.ranges());
   settle_for_good();
-  const auto& made = insert(group{r, out_of_reach_for_new_group(), addressed, next});
+  const auto& made = insert(group{r, with_unloaded(out_of_reach_for_new_group()), addressed, next});
   keep_unclaimed(made, waiting);
   const auto open = made.settled().outside({message_offset{}, next});
   for (const auto& range : open) {
@@ -209,7 +209,7 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
 /// Messages that every group has settled may be gone, so only the trash brings one of them again.
 void groups_state::content::seek(group& g, const group_record& r, groups_listener* listener) {
   settle_for_good();
-  const auto gone = trash.seekable().empty() ? settled_by_all : out_of_reach();
+  const auto gone = with_unloaded(trash.seekable().empty() ? settled_by_all : out_of_reach());
   const offset_range skipped{message_offset{}, std::min(r.start, next)};
   discard(&g, {discard_cause::seek, r.discard, {&skipped, 1}, {}, r.kept_until});
   const auto again = g.go_back({skipped.end, next}, gone, addressed);
@@ -219,12 +219,15 @@ void groups_state::content::seek(group& g, const group_record& r, groups_listene
   reopened(g, again, r.discard, listener);
 }
 
-seek_effect groups_state::content::effect_of(const group& g, const group_record& seek) const {
+seek_effect groups_state::content::effect_of(const group& g, const group_record& seek,
+                                             const std::vector<offset_range>& unloaded) const {
   auto after = g;
   const auto target = std::min(seek.start, next);
   std::vector<offset_range> skipped;
   after.discard({message_offset{}, target}, discard_cause::seek, seek.kept_until, skipped);
-  after.go_back({target, next}, out_of_reach(), addressed);
+  auto gone = out_of_reach();
+  gone.unite(offset_set{unloaded});
+  after.go_back({target, next}, gone, addressed);
   const auto& was = g.counts();
   return {(after.counts().skipped - was.skipped).count,
           (after.counts().reopened - was.reopened).count, after.skipped_ranges(),
@@ -264,7 +267,8 @@ void groups_state::content::commit(group& g, const group_record& r, groups_liste
   if (!goes_back)
     return;
   settle_for_good();
-  reopened(g, g.reopen({r.start, next}, out_of_reach(), addressed), r.discard, listener);
+  reopened(g, g.reopen({r.start, next}, with_unloaded(out_of_reach()), addressed), r.discard,
+           listener);
 }
 
 void groups_state::content::acknowledge(group& g, offset_range range) {

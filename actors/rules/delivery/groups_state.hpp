@@ -110,6 +110,11 @@ public:
   /// The part of `within` that every group has settled, ascending; without a group, nothing.
   [[nodiscard]] std::vector<offset_range> settled_by_every_group(offset_range within) const;
   [[nodiscard]] const transaction_table& transactions() const;
+  /// Earlier rollbacks may leave the memory: every group has passed them.
+  [[nodiscard]] message_offset pageable_end() const;
+  /// Rolled-back messages that must stay in the log, because `needed` cannot tell them from the
+  /// others once they are unloaded.
+  [[nodiscard]] std::vector<offset_range> pinned_rollbacks() const;
   /// Messages that came with a time, and that some group may still get.
   [[nodiscard]] const timed_messages& timed() const;
   /// What counts against `delivery.timed-max`: those that are unsettled, and `expiry_runs::excess`.
@@ -143,7 +148,9 @@ public:
   [[nodiscard]] std::optional<group_policy> policy_of(std::string_view group) const;
   [[nodiscard]] std::optional<group_counts> counts_of(std::string_view group) const;
   /// What a seek would do that is not appended yet.
-  [[nodiscard]] std::optional<seek_effect> effect_of(const group_record& seek) const;
+  /// @param unloaded the rolled-back messages of the unloaded pages behind its target
+  [[nodiscard]] std::optional<seek_effect>
+  effect_of(const group_record& seek, const std::vector<offset_range>& unloaded = {}) const;
   /// The first unsettled message that does not wait for its own time. None also if too many
   /// messages before it wait.
   [[nodiscard]] std::optional<message_offset> first_due(std::string_view group,

@@ -1,5 +1,6 @@
 // How prepared batches, decisions and the steps of transactions change a partition's groups.
 #include "actors/rules/delivery/groups_content.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "storage/model/assert.hpp"
 
 #include <algorithm>
@@ -55,6 +56,9 @@ decision_record groups_state::apply(const decision_record& r, const entry& e,
   for (const auto& step : r.steps)
     if (content_->apply(step, e, listener))
       done.steps.push_back(step);
+  for (const auto& each : r.pages)
+    if (auto ranges = content_->apply(each, pageable_end()); !ranges.empty())
+      done.pages.push_back({each.action, each.end, std::move(ranges)});
   return done;
 }
 
@@ -93,6 +97,49 @@ bool groups_state::content::may_hold(const transaction_step& step) {
   return g != nullptr && std::ranges::all_of(step.acks.messages, [&](offset_range each) {
            return each.end <= next && g->settled().inside(each).empty();
          });
+}
+
+// ---- Pages of rollbacks -------------------------------------------------------------------------
+
+message_offset groups_state::pageable_end() const {
+  auto end = transactions().undecided_offsets().first_inside({}).value_or(content_->next);
+  for (const auto& [name, each] : content_->groups)
+    end = std::min(end, each.first_needed());
+  for (const auto& [id, part] : transactions().parts().all())
+    for (const auto& each : part.positions) // its commit may go back, and cannot be refused
+      end = std::min(end, each.offset);
+  return end;
+}
+
+std::vector<offset_range> groups_state::pinned_rollbacks() const {
+  if (!content_->groups.empty() || transactions().pages().empty())
+    return {};
+  return without(transactions().rolled_back().ranges(), content_->settled_by_all.ranges());
+}
+
+offset_set groups_state::content::with_unloaded(offset_set gone) const {
+  gone.unite(offset_set{transactions.unloaded()});
+  return gone;
+}
+
+/// `settled_by_all` keeps every rolled-back message that some replica may have dropped.
+std::vector<offset_range> groups_state::content::apply(const page_change& change,
+                                                       message_offset end_max) {
+  const bool is_first = transactions.pages().empty();
+  auto ranges = transactions.apply(change, end_max);
+  if (is_first && !ranges.empty() && groups.empty())
+    settled_by_all.unite(not_kept(transactions.rolled_back()));
+  if (change.action == page_action::load)
+    for (const auto& range : ranges) // a group may have started behind the unloaded page
+      unclaimed.remove(range);
+  if (change.action != page_action::unload || !kept_from)
+    return ranges;
+  for (const auto& range : ranges)
+    if (range.first > *kept_from && unkept.inside(range).empty() &&
+        !settled_by_all.contains(message_offset{range.first.value - 1}) &&
+        !settled_by_all.contains(range.end))
+      settled_by_all.remove(range);
+  return ranges;
 }
 
 } // namespace waybill

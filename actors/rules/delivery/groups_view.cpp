@@ -135,9 +135,10 @@ std::vector<books_mark::part> groups_state::digests(bool has_sums) const {
   return all;
 }
 
-std::optional<seek_effect> groups_state::effect_of(const group_record& seek) const {
+std::optional<seek_effect>
+groups_state::effect_of(const group_record& seek, const std::vector<offset_range>& unloaded) const {
   const auto* const found = content_->find(seek.group);
-  return found ? std::optional{content_->effect_of(*found, seek)} : std::nullopt;
+  return found ? std::optional{content_->effect_of(*found, seek, unloaded)} : std::nullopt;
 }
 
 std::optional<std::pair<wall_time, std::string_view>> groups_state::next_let_go() const {

@@ -6,6 +6,7 @@
 #include "actors/rules/delivery/part_table.hpp"
 #include "storage/model/transactions.hpp"
 
+#include <span>
 #include <vector>
 
 namespace waybill {
@@ -32,7 +33,26 @@ public:
   /// Fixed, because every replica must forget the same.
   static constexpr std::uint64_t rollbacks_remembered = 50'000;
 
-  /// @pre the message is in the log
+  /// @param end_max no page that ends later is stored or unloaded
+  /// @returns the page's ranges; empty: the change has no effect
+  std::vector<offset_range> apply(const page_change& change, message_offset end_max);
+  [[nodiscard]] const std::vector<rollback_page>& pages() const noexcept { return pages_; }
+  [[nodiscard]] std::span<const rollback_page> pages_in(offset_range range) const;
+  /// Where the next page begins.
+  [[nodiscard]] message_offset paged_end() const {
+    return pages_.empty() ? known_from_ : pages_.back().span.end;
+  }
+  /// The spans of the unloaded pages, as a set.
+  [[nodiscard]] std::vector<offset_range> unloaded() const;
+  /// The rolled-back ranges that count against `delivery.rolled-back-ranges-max`.
+  [[nodiscard]] std::uint64_t unpaged_ranges() const {
+    return rolled_back_.range_count() - loaded_ranges_;
+  }
+  [[nodiscard]] std::uint64_t remembered_ranges() const {
+    return rolled_back_.range_count() + unloaded_ranges_;
+  }
+
+  /// `unknown` also within an unloaded page. @pre the message is in the log
   [[nodiscard]] transaction_state state_of(message_offset offset) const;
   /// Without the messages of parts.
   [[nodiscard]] const undecided_messages& undecided() const noexcept { return undecided_; }
@@ -42,7 +62,7 @@ public:
   next_undecided(message_offset from) const;
   /// The keys of `undecided`, and the messages of parts.
   [[nodiscard]] const offset_set& undecided_offsets() const noexcept { return undecided_offsets_; }
-  /// By a decision or by retention. Complete from `known_from` on.
+  /// By a decision or by retention. Complete from `known_from` on, but for `unloaded`.
   [[nodiscard]] const offset_set& rolled_back() const noexcept { return rolled_back_; }
   [[nodiscard]] message_offset known_from() const noexcept { return known_from_; }
   [[nodiscard]] const transaction_counts& counts() const noexcept { return counts_; }
@@ -58,6 +78,9 @@ private:
   friend struct planted_mistakes; // of the simulation
   /// Removes the undecided messages among `ranges`, and adds them to `count`.
   std::vector<offset_range> remove(const std::vector<offset_range>& ranges, tally& count);
+  std::uint64_t& range_count_for(const rollback_page& page) {
+    return page.is_loaded ? loaded_ranges_ : unloaded_ranges_;
+  }
 
   undecided_messages undecided_;
   offset_set undecided_offsets_;
@@ -66,6 +89,8 @@ private:
   transaction_counts counts_;
   part_table parts_;
   home_table home_;
+  std::vector<rollback_page> pages_;
+  std::uint64_t loaded_ranges_ = 0, unloaded_ranges_ = 0; ///< of `pages_`
 };
 
 } // namespace waybill

@@ -179,6 +179,8 @@ void follower::apply(const entry& e) {
   host_.applied(e, changes);
   if (!changes.letters.empty())
     disk_.write_letters(std::move(changes.letters));
+  if (!changes.pages.empty())
+    disk_.write_letters(std::move(changes.pages));
 }
 
 /// Entries from before this follower began are on the disk alone.

@@ -171,6 +171,8 @@ void leader::apply(const entry& e, const waiting& who) {
   // The letters go first: a client that hears of the entry may ask the store for them.
   if (!outcome->letters.empty())
     disk_.write_letters(outcome->letters);
+  if (!outcome->pages.empty())
+    disk_.write_letters(outcome->pages);
   tell(&leader_observer::applied, e, *outcome, who.known);
   if (who.then)
     who.then(outcome);

@@ -9,6 +9,7 @@
 #include "actors/rules/replication/in_sync_keeper.hpp"
 #include "actors/rules/replication/leader_log.hpp"
 #include "actors/rules/replication/record_recovery.hpp"
+#include "actors/rules/replication/rollback_pager.hpp"
 #include "actors/rules/replication/succession.hpp"
 
 #include <deque>
@@ -83,6 +84,7 @@ public:
   /// @pre `has_begun`, for these and for `log` and `commits`
   [[nodiscard]] replicated_state& state() { return *state_; }
   [[nodiscard]] deliveries& leases() { return *leases_; }
+  [[nodiscard]] rollback_pager& rollbacks() noexcept { return rollbacks_; }
 
   // ---- Questions
   [[nodiscard]] const event_time& time() const noexcept { return time_; }
@@ -117,6 +119,7 @@ private:
   friend class follower_streams;
   friend class in_sync_keeper;
   friend class record_recovery;
+  friend class rollback_pager;
   friend class succession;
   friend struct planted_mistakes; // defined by the simulation alone
 
@@ -174,6 +177,7 @@ private:
   in_sync_keeper in_sync_{*this};
   record_recovery recovery_{*this};
   succession succession_{*this};
+  rollback_pager rollbacks_{*this};
 };
 
 } // namespace waybill

@@ -143,7 +143,7 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
     apply_messages(e, known, listener, result);
     break;
   case entry_kind::decision:
-    result.record = groups_.apply(must(decode_decision_record(e.body.view())), e, listener);
+    apply_decision(e, listener, result);
     break;
   case entry_kind::delivery:
     apply_delivery(e, listener, result);
@@ -225,6 +225,20 @@ void replicated_state::apply_retention(const entry& e, groups_listener* listener
   const auto expired_before = groups_.transactions().counts().expired.count;
   groups_.apply(record, listener);
   into.expired_transactions = groups_.transactions().counts().expired.count - expired_before;
+}
+
+void replicated_state::apply_decision(const entry& e, groups_listener* listener,
+                                      applied_entry& into) {
+  const auto& done = into.record.emplace<decision_record>(
+      groups_.apply(must(decode_decision_record(e.body.view())), e, listener));
+  for (const auto& each : done.pages) {
+    if (each.action != page_action::store)
+      continue;
+    dead_letter_put page{e.partition, std::string{rollback_pages_group}, {}};
+    page.letter.offset = each.end;
+    page.letter.message = encode(decision_record{.rolled_back = each.rolled_back});
+    into.pages.emplace_back(std::move(page));
+  }
 }
 
 void replicated_state::apply_opening(const entry& e) {
@@ -351,7 +365,8 @@ std::optional<milliseconds> replicated_state::next_checkpoint_on_full_disk() con
 checkpoint replicated_state::make_checkpoint(milliseconds now) {
   auto needed = groups_.needed();
   const auto pinned = without(groups_.trash().messages(), needed);
-  if (!pinned.empty()) {
+  if (const auto rollbacks = groups_.pinned_rollbacks(); !pinned.empty() || !rollbacks.empty()) {
+    needed.insert(needed.end(), rollbacks.begin(), rollbacks.end());
     needed.insert(needed.end(), pinned.begin(), pinned.end());
     needed = to_set(std::move(needed));
   }

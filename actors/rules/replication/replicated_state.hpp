@@ -51,6 +51,7 @@ struct applied_entry {
   /// those that were kept for a first group, and that it starts behind.
   std::uint64_t unread = 0;
   std::uint64_t expired_transactions = 0; ///< undecided messages that retention has rolled back
+  letter_changes pages{}; ///< new pages of rollbacks, which the store takes as dead letters
 };
 
 /// The messages and dead letters that a replica keeps by this checkpoint.
@@ -113,6 +114,7 @@ private:
   void apply_messages(const entry& e, const own_entry& known, groups_listener* listener,
                       applied_entry& into);
   void apply_retention(const entry& e, groups_listener* listener, applied_entry& into);
+  void apply_decision(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_opening(const entry& e);
   void apply_delivery(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_group(const entry& e, groups_listener* listener, applied_entry& into);

@@ -100,6 +100,13 @@ result<fetch_result> fetch_handler::with_entries(fetch_result found, const entri
     for (const auto& each : groups.transactions().rolled_back().outside(range))
       add_behind(found.visible, each);
   }
+  if (!found.visible.empty() && !groups.transactions().pages().empty()) {
+    const auto unloaded =
+        context_.lead().rollbacks().unloaded_in({found.visible.front().first, found.next});
+    if (!unloaded)
+      return unloaded.error();
+    found.visible = without(found.visible, *unloaded);
+  }
   if (read.empty()) {
     gone.push_back({from, found.high_watermark});
     found.next = found.high_watermark;
@@ -223,6 +230,8 @@ void fetch_handler::discard(message_offset before, const discard_options& option
   record.discard = context_.discarding(discard_cause::delete_records, options);
   record.keeps_unread =
       record.kept_from && !context_.groups().kept_from() && context_.has_version_0_3();
+  if (const auto loaded = context_.lead().rollbacks().load_before(record.dropped_below); !loaded)
+    return answer(loaded.error());
   context_.append(entry_kind::retention, record, [this, answer](const result<applied_entry>& done) {
     answer(done ? result<found_offset>{found_offset{log_start_of(context_.groups())}}
                 : done.error());

@@ -159,6 +159,9 @@ void group_desk::create_or_update(const std::string& group, const policy_update&
   if (record->policy == context_.groups().policy_of(group))
     return answer(false);
   const bool creates = record->action == group_action::create;
+  if (creates)
+    if (const auto loaded = context_.lead().rollbacks().load_from(record->start); !loaded)
+      return answer(loaded.error());
   append_change(*record, [answer, creates](const result<void>& done) {
     answer(done ? result<bool>{creates} : done.error());
   });
@@ -278,6 +281,10 @@ void group_desk::restore(const std::string& group, std::uint64_t item, const std
   record.items = {item};
   record.purged = {entry_of(context_.groups().trash().find(item)->snapshot()).offsets};
   record.discard = {.authority = user, .at = context_.lead().stamp()};
+  if (const auto loaded = context_.lead().rollbacks().load_from(
+          std::min(record.start, record.purged.front().first));
+      !loaded)
+    return answer(loaded.error());
   append_change(record, answer);
   context_.leases().appended(record);
 }
@@ -365,7 +372,11 @@ void group_desk::append_seek(const std::string& group, message_offset place,
   record.discard = context_.discarding(discard_cause::seek, {target.user});
   if (record.discard.cause != discard_cause::none)
     record.discard.until = record.kept_until; // a seek keeps its own promise
-  const auto effect = context_.groups().effect_of(record);
+  const auto unloaded =
+      context_.lead().rollbacks().unloaded_in({place, context_.lead().state().next_offset()});
+  if (!unloaded)
+    return answer(unloaded.error());
+  const auto effect = context_.groups().effect_of(record, *unloaded);
   if (!effect)
     return answer(*context_.no_group(group));
   if (target.only_look)
@@ -379,6 +390,8 @@ void group_desk::append_seek(const std::string& group, message_offset place,
             context_.lead().subject() + ", and delivery.skipped-ranges-max allows " +
             std::to_string(bounds.skipped_ranges_max) +
             ": seek back to some of them, or skip permanently (`waybill group seek --permanent`)"});
+  if (const auto loaded = context_.lead().rollbacks().load_from(place); !loaded)
+    return answer(loaded.error());
   context_.append(
       entry_kind::group, record, [this, group, answer](const result<applied_entry>& outcome) {
         if (!outcome)

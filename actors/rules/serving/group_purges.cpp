@@ -80,6 +80,8 @@ void group_desk::purge_backlog(const purging_ptr& work) {
   if (work->only_look || !work->is_for_all || work->terms.cause == discard_cause::none ||
       (unclaimed == 0 && groups.trash().seekable().first_inside({}).value_or(end) >= end))
     return work->answer(work->result);
+  if (const auto loaded = context_.lead().rollbacks().load_before(end); !loaded)
+    return work->answer(loaded.error());
   group_record record{group_action::purge_backlog, {}, {}, end};
   record.discard = work->terms;
   context_.append(entry_kind::group, record, [work](const result<applied_entry>& outcome) {
@@ -112,6 +114,8 @@ void group_desk::purge_unclaimed(const purging_ptr& work) {
     return purge_backlog(work);
   if (nobody.messages == 0)
     return work->answer(work->result);
+  if (const auto loaded = context_.lead().rollbacks().load_before(end); !loaded)
+    return work->answer(loaded.error());
   context_.append(entry_kind::retention,
                   retention_record{end, context_.groups().kept_from(), work->terms},
                   [work](const result<applied_entry>& outcome) {

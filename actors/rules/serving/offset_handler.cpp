@@ -72,12 +72,13 @@ void offset_handler::read_stable(const offset_request& request, const answer_to<
 }
 
 void offset_handler::prepare_hold(const held_position& position, const answer_to<void>& answer) {
-  groups_.set(position.group, change_to_offsets(), [this, answer](const result<void>& done) {
-    auto why = done ? context_.lead().refusal() : done.error();
-    if (!why)
-      why = context_.closed();
-    answer(why ? result<void>{*why} : result<void>{});
-  });
+  groups_.set(position.group, change_to_offsets(),
+              [this, offset = position.offset, answer](const result<void>& done) {
+                auto why = done ? context_.lead().refusal() : done.error();
+                if (!why)
+                  why = context_.closed();
+                answer(why ? result<void>{*why} : context_.lead().rollbacks().load_from(offset));
+              });
 }
 
 void offset_handler::commit_held(const held_position& position, const std::string& user) {
@@ -110,6 +111,8 @@ void offset_handler::commit(const offset_request& request, const answer_to<void>
     return answer(context_.too_many_waiting());
   if (const auto allowed = check_commit(request.group, request.fence); !allowed)
     return answer(allowed);
+  if (const auto loaded = context_.lead().rollbacks().load_from(request.offset); !loaded)
+    return answer(loaded.error());
   append_commit(request, answer);
 }
 

@@ -317,17 +317,16 @@ std::optional<failure> publish_desk::objection_to_part() const {
 
 std::optional<failure> publish_desk::no_room_for_rollbacks() const {
   const auto& lead = context_.lead();
-  if (const auto ranges = context_.groups().transactions().rolled_back().range_count();
+  if (const auto ranges = context_.groups().transactions().unpaged_ranges();
       ranges >= context_.bounds().delivery.rolled_back_ranges_max)
-    return failure{
-        ec::overloaded,
-        lead.subject() + " remembers " + std::to_string(ranges) +
-            " ranges of rolled-back messages, and delivery.rolled-back-ranges-max "
-            "allows no more: try again when every group has settled the messages "
-            "before them, and the topic no longer keeps those (`waybill group list`)" +
-            (context_.groups().unclaimed_below(lead.state().next_offset()) > 0
-                 ? "; some wait for a group that reads them, or for `waybill topic purge`"
-                 : "")};
+    return failure{ec::overloaded,
+                   lead.subject() + " remembers " + std::to_string(ranges) +
+                       " ranges of rolled-back messages, and delivery.rolled-back-ranges-max "
+                       "allows no more: try again when every group has settled the messages "
+                       "before them (`waybill group list`), and those are decided" +
+                       (context_.has_version_0_3()
+                            ? ""
+                            : "; a topic that keeps them needs `waybill cluster finalize`")};
   return std::nullopt;
 }
 

@@ -90,7 +90,7 @@ void retention_watch::look_at_retention() {
   auto seen = lead.state().keeper().look(with_grace(), groups.kept_from(), now.wall, unread,
                                          groups.transactions().retention_end());
   context_.tell(&partition_observer::endangered, seen.endangered_below);
-  if (!seen.change)
+  if (!seen.change || !lead.rollbacks().load_before(seen.change->dropped_below))
     return;
   if (seen.change->dropped_below > lead.state().dropped_below())
     seen.change->discard = context_.discarding(

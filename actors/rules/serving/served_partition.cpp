@@ -81,6 +81,8 @@ void served_partition::turn() {
   expiry_.look();
   retention_.look();
   trash_.look();
+  if (leader_.rollbacks().has_work() && context_.has_version_0_3() && !context_.is_disk_full())
+    leader_.rollbacks().page_out();
   history_.write_if_due();
   // A leader that stops applies no filter, so one that is due must not wake it again and again.
   if (const auto due = leader_.leases().next_tick();

@@ -249,7 +249,10 @@ void transaction_handler::finish(call& done, const decision_record& effect) cons
 }
 
 std::optional<failure> transaction_handler::objection_to(const accepted_decision& decision) const {
-  const auto state = table().state_of(decision.offset);
+  const auto found = context_.lead().rollbacks().state_of(decision.offset);
+  if (!found)
+    return found.error();
+  const auto state = *found;
   WAYBILL_ASSERT(state != transaction_state::undecided); // the call's entry has decided it
   if (state == transaction_state::unknown)
     return failure{ec::too_old_to_know, id_of(decision.offset) +

@@ -165,12 +165,14 @@ void transaction_home::roll_back(const transaction_id& id, decision_cause cause,
 transaction_response transaction_home::outcome_of(const transaction_id& id) const {
   const auto& state = context_.lead().state();
   transaction_response found{.id = id, .index = state.at().index};
-  if (const auto* const row = table().find(id))
+  if (const auto* const row = table().find(id)) {
     found.state = row->outcome;
-  else if (const auto* const writer = writer_of(state.epochs(), id.entry.index);
-           writer != nullptr && writer->written == id.entry.written &&
-           id.entry.index <= state.at().index)
-    found.state = state.groups().transactions().state_of(id.anchor);
+  } else if (const auto* const writer = writer_of(state.epochs(), id.entry.index);
+             writer != nullptr && writer->written == id.entry.written &&
+             id.entry.index <= state.at().index) {
+    const auto stored = context_.lead().rollbacks().state_of(id.anchor);
+    found.state = stored ? *stored : transaction_state::undecided; // the part asks again
+  }
   return found;
 }
 

@@ -114,7 +114,7 @@ private:
 
   void compare(partition_id id, const std::vector<log_place>& log) {
     const auto name = name_of(id.topic, topics_, old_);
-    if (!s_.topic.empty() && name != s_.topic)
+    if (s_.topic.empty() ? name == transactions_topic : name != s_.topic) // anchors are no messages
       return;
     has_topic_ = true;
     const auto known = known_topic(id.topic, old_);

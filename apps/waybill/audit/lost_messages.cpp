@@ -6,6 +6,7 @@
 #include "net/admin/message_json.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
+#include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -19,6 +20,8 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
   const auto body = decode_publish_body(e.body.view());
   if (!body)
     return std::nullopt;
+  if (body->producer == anchor_producer)
+    return std::string{};
   const auto batch = plain_batch(batch_with_room(body->batch));
   if (!batch)
     return std::nullopt;
@@ -26,8 +29,11 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
   const auto times = times_of(batch->view(), e.first_offset, e.stamped);
   if (!messages || !times)
     return std::nullopt;
-  const auto names = transactions_of(batch->view());
+  auto names = transactions_of(batch->view());
   const bool is_prepared = e.kind == entry_kind::prepared;
+  if (is_prepared && is_part_producer(body->producer))
+    names = std::vector(messages->size(),
+                        transaction_name{std::string{transactions_topic}, body->producer});
   if (is_prepared && (!names || names->size() != messages->size()))
     return std::nullopt;
   std::string lines;

@@ -97,7 +97,8 @@ private:
         continue;
       for (const auto& letter : *letters)
         if (const auto* put = std::get_if<dead_letter_put>(&letter);
-            put && !trashed.contains({put->group, put->letter.offset}))
+            put && put->group != rollback_pages_group &&
+            !trashed.contains({put->group, put->letter.offset}))
           audit->dead_letter(put->group, put->letter.offset);
     }
   }

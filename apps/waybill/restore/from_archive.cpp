@@ -121,7 +121,9 @@ std::set<topic_id> chosen_topics(const base_index& index, const definitions& cat
   };
   std::set<topic_id> chosen;
   for (const auto& [name, id] : present)
-    if (options.topics.empty() ? !is_deleted(id) : contains(options.topics, name))
+    // Only their homes can end the open parts of the chosen topics.
+    if (options.topics.empty() || name == transactions_topic ? !is_deleted(id)
+                                                             : contains(options.topics, name))
       chosen.insert(id);
   for (const auto& name : options.topics)
     if (!present.contains(name))
@@ -273,6 +275,9 @@ std::vector<std::string> exceptions_of(const base_reader& base, const definition
                   counted(shortened.size(), "partition") +
                   " are left out. --partial restores them, but may lose messages that moved "
                   "between partitions.");
+  if (!work.has_whole_transactions())
+    all.emplace_back("The last transactions may be restored only in part. Decide those that stay "
+                     "undecided: see `waybill transaction list` on the new node.");
   for (const auto& [id, each] : catalog.topics)
     if (const auto noticed = base.index().topics.at(id).deleted; noticed != wall_time{})
       all.push_back("Topic " + each.name + " was found deleted at " + told_time(noticed) +
@@ -347,6 +352,7 @@ status restore_archive(context& c, const restore_options& options) {
     require_sound_files(source, written);
   }
   into.tidy(replica_builder::which::changed);
+  into.set_at_cut(work.has_whole_transactions());
   catalog.write(into.data());
   into.mark(target::marker::none);
   const auto in_trash = std::erase_if(

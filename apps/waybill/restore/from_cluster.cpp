@@ -72,6 +72,11 @@ private:
     if (const auto folder = diverged_files(into_); !folder.empty())
       all.push_back("Messages that the source has lost are only in `" + folder +
                     "`, for `waybill import`.");
+    if (!into_.is_at_cut() && into_.marked() == target::marker::none)
+      all.emplace_back(
+          "The standby stopped while it was catching up or could not read a partition, so its "
+          "partitions end at different times: messages that moved between them since may be "
+          "missing.");
     return all;
   }
 

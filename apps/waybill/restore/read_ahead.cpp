@@ -47,6 +47,8 @@ result<void> read_ahead::visit_oldest(const section_visitor& visit) {
 
 result<std::vector<entry>> read_ahead::read_entries(const archive_section& section,
                                                     const section_ref& where) {
+  if (queue_.empty())
+    return noted(base_.read_entries(section, where));
   auto& entries = queue_.front().entries;
   return noted(entries.valid() ? entries.get() : base_.read_entries(section, where));
 }

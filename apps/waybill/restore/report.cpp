@@ -110,11 +110,6 @@ report describe(target& restored, const definitions& catalog, wall_time reached,
   const auto lacking =
       add_missing_transfers(transfers.missing(restored.builder()), catalog, exceptions);
   add_local_topics(catalog, exceptions);
-  if (!restored.is_at_cut() && restored.marked() == target::marker::none)
-    exceptions.emplace_back(
-        "The standby stopped while it was catching up or could not read a partition, so its "
-        "partitions end at different times: messages that moved between them since may be "
-        "missing.");
   if (restored.marked() != target::marker::none) {
     reached = {};
     exceptions.push_back("A node refuses the directory: " + std::string{restored.why_marked()} +

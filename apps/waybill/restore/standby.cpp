@@ -29,6 +29,21 @@ shipping_outcome waits_for_refetch() {
 
 failure needs_refetch() { return {ec::not_found, "the source has deleted entries"}; }
 
+/// Whether each entry follows those that it names, as far as the standby has their topics.
+bool follow_named_entries(const std::vector<entry>& unwritten, const definitions& catalog,
+                          const replica_builder& written) {
+  last_entries ends;
+  for (const auto& e : unwritten) {
+    for (const auto& [partition, index] : entries_named_by(e))
+      if (const auto* const state = written.state(partition);
+          state != nullptr && !catalog.deleted.contains(partition.topic) &&
+          std::max(state->at().index, ends[partition]) < index)
+        return false;
+    ends[e.partition] = e.index;
+  }
+  return true;
+}
+
 } // namespace
 
 standby::standby(target& into, handlers on) : into_{into}, on_{std::move(on)} {
@@ -321,8 +336,11 @@ result<void> standby::flush() {
 }
 
 /// In the order of their stamps, so that what a power cut leaves of the write is a cut too.
+/// Skewed clocks can spoil that order.
 result<void> standby::write_entries() {
   std::ranges::stable_sort(unwritten_, {}, &entry::stamped);
+  if (!into_.is_at_cut() || !follow_named_entries(unwritten_, own_, into_.builder()))
+    into_.set_at_cut(false);
   unwritten_bytes_ = 0;
   auto written = into_.builder().append(std::exchange(unwritten_, {}));
   if (written || written.error().code == ec::disk_full)

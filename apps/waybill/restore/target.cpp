@@ -31,7 +31,7 @@ constexpr std::array<std::string_view, 4> marker_texts{
 constexpr const char* origin_key = "restore/begun";
 /// In the store: milliseconds since 1970, after a line with the record's version.
 constexpr const char* reached_key = "restore/reached";
-/// In the store: a standby has written a part of a round.
+/// In the store: a standby has written a part of a round, or a restore a part of a transaction.
 constexpr const char* between_cuts_key = "restore/between-cuts";
 /// In the store: the host on which a standby has first run, after a line with the record's version.
 constexpr const char* host_key = "restore/host";
@@ -133,7 +133,7 @@ target::target(fs::path directory, writer who, const limits& bounds,
   if (marker_ == marker::restoring || marker_ == marker::first_pass)
     require(data_->write({{}, {{origin_key, "1\n{}"}}, {}}));
   check_unused_by_node();
-  is_at_cut_ = !value_of(data_->record(between_cuts_key));
+  is_at_cut_ = is_saved_at_cut_ = !value_of(data_->record(between_cuts_key));
   builder_.emplace(*data_, bounds, draw_replica_id, std::move(observer));
 }
 
@@ -212,8 +212,15 @@ std::string target::first_host(const std::string& own) {
 }
 
 void target::set_at_cut(bool is_at_cut) {
-  if (std::exchange(is_at_cut_, is_at_cut) != is_at_cut && data_->has_room_for_records(0))
-    require(data_->write({{}, {{between_cuts_key, is_at_cut ? "" : "1\n{}"}}, {}}));
+  is_at_cut_ = is_at_cut;
+  // Homes trust the record's absence, so it is written as long as entries can be.
+  if (is_saved_at_cut_ == is_at_cut || (is_at_cut && !data_->has_room_for_records(0)))
+    return;
+  const auto written = data_->write({{}, {{between_cuts_key, is_at_cut ? "" : "1\n{}"}}, {}});
+  if (written)
+    is_saved_at_cut_ = is_at_cut;
+  else if (written.error().code != ec::disk_full)
+    require(written);
 }
 
 const replicated_state& target::open(partition_id partition) {

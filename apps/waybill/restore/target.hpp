@@ -46,7 +46,7 @@ public:
 
   /// False: a message that moved between partitions may be in neither.
   [[nodiscard]] bool is_at_cut() const { return is_at_cut_; }
-  /// Durable on return, unless the disk is nearly full.
+  /// Durable on return, unless the disk is full. Then the next call tries again.
   void set_at_cut(bool is_at_cut);
 
   /// Opens the partition in the builder, and creates an empty replica if there is none.
@@ -63,7 +63,7 @@ private:
   std::filesystem::path directory_;
   std::unique_ptr<directory_lock> lock_;
   marker marker_ = marker::none;
-  bool is_at_cut_ = true;
+  bool is_at_cut_ = true, is_saved_at_cut_ = true;
   std::unique_ptr<store> data_;
   std::optional<replica_builder> builder_;
 };

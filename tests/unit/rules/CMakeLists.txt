@@ -28,7 +28,7 @@ waybill_test(delivery_model_test OPTIMISED
   SOURCES delivery_history.cpp delivery_model_test.cpp LIBRARIES waybill_rules)
 waybill_test(transfers_rules_test SOURCES transfers_test.cpp transfers_model_test.cpp LIBRARIES waybill_rules)
 waybill_test(replicated_state_test
-  SOURCES replicated_state_test.cpp LIBRARIES waybill_rules waybill_format CapnProto::capnp)
+  SOURCES replicated_state_test.cpp rollback_pages_test.cpp LIBRARIES waybill_rules waybill_format CapnProto::capnp)
 waybill_test(history_rules_test
   SOURCES history_test.cpp story_test.cpp LIBRARIES waybill_rules waybill_format CapnProto::capnp)
 waybill_test(access_rules_test SOURCES grants_test.cpp logins_test.cpp check_queue_test.cpp
