@@ -18,11 +18,26 @@ waybill_test(simulation_test OPTIMISED SOURCES simulation_test.cpp LIBRARIES way
              TIMEOUT 600)
 set_tests_properties(simulation_test PROPERTIES ENVIRONMENT WAYBILL_HISTORIES_PERCENT=2)
 waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
-             disk_stories_test.cpp
-             LIBRARIES waybill_simulation)
+             disk_stories_test.cpp transaction_history_test.cpp transaction_stories_test.cpp
+             LIBRARIES waybill_transaction_simulation)
 waybill_test(simulated_backup_test SOURCES backup_test.cpp LIBRARIES waybill_simulation waybill_shipping)
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 200
                      PROGRAMS waybill-simulate)
+
+add_library(waybill_history_program STATIC history_program.cpp)
+target_link_libraries(waybill_history_program PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
+target_compile_options(waybill_history_program PRIVATE ${WAYBILL_UNOPTIMISED})
+
+# Transactions need four partitions, so their histories leave replication out.
+add_library(waybill_transaction_simulation STATIC transaction_cluster.cpp transaction_history.cpp
+            transaction_leader.cpp transaction_mistakes.cpp transaction_workers.cpp)
+target_link_libraries(waybill_transaction_simulation PUBLIC waybill_simulation waybill_shipping)
+target_compile_options(waybill_transaction_simulation PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O2>)
+add_executable(waybill-simulate-transactions transaction_main.cpp)
+target_link_libraries(waybill-simulate-transactions PRIVATE waybill_transaction_simulation waybill_history_program)
+waybill_link_hot_first(waybill-simulate-transactions waybill_nouns waybill_rules)
+waybill_program_test(simulate_transactions_command PROGRAMS waybill-simulate-transactions
+                     COMMAND waybill-simulate-transactions --seed 1000 --histories 100)
 
 # The metadata has a world of its own: its histories need no partitions.
 add_library(waybill_metadata_simulation STATIC metadata_clients.cpp metadata_history.cpp metadata_world.cpp)
@@ -30,7 +45,7 @@ target_link_libraries(waybill_metadata_simulation PUBLIC waybill_records waybill
                       nlohmann_json::nlohmann_json)
 target_compile_options(waybill_metadata_simulation PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
 add_executable(waybill-simulate-metadata metadata_main.cpp)
-target_link_libraries(waybill-simulate-metadata PRIVATE waybill_metadata_simulation CLI11::CLI11)
+target_link_libraries(waybill-simulate-metadata PRIVATE waybill_metadata_simulation waybill_history_program)
 target_compile_options(waybill-simulate-metadata PRIVATE ${WAYBILL_UNOPTIMISED})
 waybill_test(metadata_test SOURCES metadata_history_test.cpp metadata_stories_test.cpp
              LIBRARIES waybill_metadata_simulation)

@@ -71,7 +71,7 @@ std::string words_for(const group_record& record) {
 hosted_leader::hosted_leader(scene& s, host& at, won_claim won, std::vector<peer_sight> peers)
     : scene_{s}, at_{at}, replicas_(s, at, *this, disk_, served_),
       served_(terms_of(s, at, std::move(won), std::move(peers)), s.retention, s.bounds,
-              {{disk_, replicas_, replicas_}, *this, *this, *this, transfers_}) {
+              {{disk_, replicas_, replicas_}, *this, *this, *this, transfers_, *this}) {
   served_.observe(*this);
   if (s.makes(mistake::trash_fills_disk))
     planted_mistakes::never_release(served_);

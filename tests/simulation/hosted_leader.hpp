@@ -51,6 +51,7 @@ class hosted_leader final : public lifetime,
                             node_host,
                             client_host,
                             message_host,
+                            peer_host,
                             partition_observer {
 public:
   hosted_leader(scene& s, host& at, won_claim won, std::vector<peer_sight> peers);
@@ -87,6 +88,10 @@ private:
   void send_settlements() override {}
   void tell_lapsed(const lapsed_leases&) override { scene_.seen.saw("lease that ran out"); }
   void end_subscription(consumer_id who, const failure&) override { sessions_.at(who).deliver({}); }
+
+  void call(partition_id, const transaction_request&, host_answer<transaction_response>) override {
+    throw broken{"a partition without parts calls another"};
+  }
 
   std::optional<message_facts> facts_of(message_offset offset, wants_key key) override;
   std::optional<whole_message> message_at(message_offset offset) override;

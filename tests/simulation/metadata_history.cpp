@@ -218,8 +218,8 @@ private:
 
 } // namespace
 
-metadata_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,
-                                      std::ostream* trace) {
+history_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,
+                                     std::ostream* trace) {
   metadata_history history{seed, planted, trace};
   try {
     history.run();

@@ -2,12 +2,11 @@
 // is emptied and rolled back, and nodes stop, lose their disks, join and leave.
 #pragma once
 
+#include "history_program.hpp"
+
 #include <array>
 #include <cstdint>
 #include <iosfwd>
-#include <map>
-#include <optional>
-#include <string>
 #include <string_view>
 
 namespace waybill::simulation {
@@ -35,13 +34,8 @@ inline constexpr std::array<std::string_view, 9> metadata_mistake_names{
     "answer-before-stored",
     "removed-nodes-count"};
 
-struct metadata_outcome {
-  std::optional<std::string> broken; ///< the promise
-  std::map<std::string, std::uint64_t> sightings;
-};
-
 /// @param trace gets a line for each event; may be null
-[[nodiscard]] metadata_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,
-                                                    std::ostream* trace = nullptr);
+[[nodiscard]] history_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,
+                                                   std::ostream* trace = nullptr);
 
 } // namespace waybill::simulation

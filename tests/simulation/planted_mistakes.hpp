@@ -36,6 +36,22 @@ struct planted_mistakes {
   /// @param listener null at a follower
   static void reopen_rollbacks(const replicated_state& of, const entry& e,
                                groups_listener* listener);
+
+  // ---- Of transactions across partitions, in transaction_mistakes.cpp
+  static void forget_holds(served_partition& of);
+  /// A transaction that is decided gets the outcome of this request.
+  static void overrule(served_partition& of, const transaction_request& last);
+  /// The part can open although its producer has had this or a later one.
+  static void forget_highest(served_partition& of, const transaction_request& opening);
+  /// All who wait for the parts to end go on.
+  static void end_waits(served_partition& of);
+  /// The name of a transaction that has just timed out gets its epoch back.
+  static void lower_epoch(served_partition& of, const transaction_id& id);
+  /// The part loses the positions that a later fence has overtaken.
+  static void drop_fenced_positions(served_partition& of, const transaction_id& id);
+
+private:
+  static transaction_table& table_of(served_partition& of);
 };
 
 } // namespace waybill
