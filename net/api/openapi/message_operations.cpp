@@ -28,7 +28,7 @@ constexpr std::string_view body_schemas = R"({
       "tag": {"type": "string", "description": "Sets the header `tag`"},
       "prepare": {"type": "string",
                   "description": "GROUP/ID of its transaction; all messages have one, or none"}}},
-  "Transaction": {
+  "TransactionRequest": {
     "type": "object", "additionalProperties": false,
     "properties": {
       "messages": {"type": "array", "items": {"$ref": "#/components/schemas/TransactionMessage"}},
@@ -202,7 +202,7 @@ void add_transaction_operations(operation_table& table) {
       .with_headers({idempotency_key(),
                      {"traceparent", value_type::text, "As for a publish"},
                      {"tracestate", value_type::text, "As for a publish"}})
-      .with_raw_body("application/json", R"({"$ref": "#/components/schemas/Transaction"})")
+      .with_raw_body("application/json", R"({"$ref": "#/components/schemas/TransactionRequest"})")
       .returns("TransactionOutcome");
 }
 
