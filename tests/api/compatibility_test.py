@@ -134,6 +134,16 @@ def transactions(r: Recorder) -> None:
     r.ask(f"POST {SALES}/transactions/rollback", {"receipts": [r.values["first"]]}, "with a committed receipt")
 
 
+def atomic_transactions(r: Recorder) -> None:
+    for topic in "quotes", "offers":
+        r.api.call("PUT", f"/v1/topics/{topic}", body={"partitions": 1})
+    r.ask("POST /v1/transactions", {"messages": [{"topic": "quotes", "body": "text"}] * 2}, "with messages")
+    r.run("consume quotes --group sales --max 1 --exec cat --output-to offers")
+    lease = r.api.call("POST", "/v1/topics/quotes/groups/sales/take?wait=20s")["messages"][0]["lease"]
+    for note in "with a lease", "with a used lease":
+        r.ask("POST /v1/transactions", {"acks": [{"topic": "quotes", "group": "sales", "leases": [lease]}]}, note)
+
+
 def views(r: Recorder) -> None:
     r.run_all("""
         topic list
@@ -426,7 +436,7 @@ def main() -> None:
         consumer.declare("jobs")
         consumer.subscribe()
         for cases in (topics, messages, views, backups, removals, users, definitions, databases, filters, transactions,
-                      amqp_definitions, tools, kafka_options):
+                      amqp_definitions, tools, kafka_options, atomic_transactions):
             cases(r)
         consumer.close()
         connections(r, amqp_port)

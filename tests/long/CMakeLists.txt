@@ -38,6 +38,8 @@ waybill_long_run(histories_sanitized HOURS 2 ENVIRONMENT WAYBILL_HISTORIES_PERCE
   COMMAND ${PROJECT_SOURCE_DIR}/check --sanitize --libraries --seed ${seed})
 waybill_long_run(simulation_metadata HOURS 12 PROGRAMS waybill-simulate-metadata
   COMMAND waybill-simulate-metadata --seed ${seed} --histories 1000000)
+waybill_long_run(simulation_transactions HOURS 1 PROGRAMS waybill-simulate-transactions
+  COMMAND waybill-simulate-transactions --seed ${seed} --histories 100000)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
 waybill_long_run(model HOURS 4 PROGRAMS waybilld waybill
@@ -53,12 +55,19 @@ waybill_long_run(kafka_suite HOURS 2 PROGRAMS waybilld waybill
   COMMAND ${tests}/kafka/librdkafka_suite.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(kafka_comparison HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/kafka/comparison_test.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
+waybill_long_run(kafka_real_transactions HOURS 1 PROGRAMS waybill
+  COMMAND ${tests}/kafka/transaction_clients_test.py --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(orders HOURS 2 PROGRAMS waybilld waybill order_service payment
   COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
           --kills 50 --seed ${seed})
 waybill_long_run(orders_mariadb HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${PROJECT_SOURCE_DIR}/examples/orders/run --bin ${PROJECT_BINARY_DIR} --orders 100000
           --kills 50 --database mariadb --seed ${seed})
+foreach(client IN ITEMS native kafka)
+  waybill_long_run(pipeline_${client} HOURS 1 PROGRAMS waybilld waybill waybill-pipeline-worker
+    COMMAND ${tests}/system/pipeline_test.py --bin ${apps} --client ${client} --transfers 100000
+            --kills 50 --seed ${seed})
+endforeach()
 waybill_long_run(move HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/amqp/gateway/move_test.py --bin ${apps} --messages 100000)
 waybill_long_run(archive HOURS 1 PROGRAMS installable

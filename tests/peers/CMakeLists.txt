@@ -31,6 +31,10 @@ waybill_program_test(peers_messaging
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/messaging --bin ${PROJECT_BINARY_DIR}/apps --rounds 1 --seconds 0.2
   PROGRAMS waybilld waybill LABELS peers)
 
+# The native load of `transactions`.
+add_executable(waybill-transaction-driver transaction_driver.cpp)
+target_link_libraries(waybill-transaction-driver PRIVATE waybill_client)
+
 # What temporary queues, RPC and basic.get cost: `amqp-small --help`. Likewise.
 waybill_program_test(peers_amqp_small
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/amqp-small --bin ${PROJECT_BINARY_DIR}/apps --brokers one --rounds 1 --count 8

@@ -1,6 +1,7 @@
 // The load of tests/peers/kafka: an idempotent librdkafka producer, a group's member, or both.
-// Usage: kafka_driver publish|end-to-end|replay SERVERS TOPIC SIZE WINDOW SECONDS RECORDS
+// Usage: kafka_driver publish|end-to-end|replay|transact SERVERS TOPIC SIZE WINDOW SECONDS RECORDS
 // It ends after the seconds or the records, and prints a row as `waybill bench --json` does.
+// `transact` commits WINDOW records at a time, over four partitions.
 // With `mock` for SERVERS it uses librdkafka's mock cluster, which keeps records in memory.
 #include <algorithm>
 #include <atomic>
@@ -41,9 +42,15 @@ void check(rd_kafka_resp_err_t error) {
   require(error == RD_KAFKA_RESP_ERR_NO_ERROR, rd_kafka_err2str(error));
 }
 
+void check(const rd_kafka_error_t* error) {
+  require(error == nullptr, rd_kafka_error_string(error));
+}
+
 rd_kafka_t* open_client(rd_kafka_type_t type, const options& given, settings all) {
   all["socket.nagle.disable"] = "true";
   all["log_level"] = "4";
+  if (given.workload == "transact")
+    all["transactional.id"] = given.topic;
   if (given.servers == "mock")
     all["test.mock.num.brokers"] = "1";
   else
@@ -74,10 +81,21 @@ public:
     std::ranges::generate(body_, std::minstd_rand{std::random_device{}()});
   }
 
-  void send() {
-    if (rd_kafka_produce(topic_, 0, 0, body_.data(), body_.size(), nullptr, 0, nullptr) != 0)
+  void send(std::int32_t partition = 0) {
+    if (rd_kafka_produce(topic_, partition, 0, body_.data(), body_.size(), nullptr, 0, nullptr) !=
+        0)
       check(rd_kafka_last_error());
     ++unconfirmed_;
+  }
+
+  void init_transactions() { check(rd_kafka_init_transactions(client_, timeout_ms)); }
+
+  void transact(std::size_t records) {
+    check(rd_kafka_begin_transaction(client_));
+    for (std::size_t at = 0; at < records; ++at)
+      send(static_cast<std::int32_t>(at % 4));
+    await_fewer_than(1);
+    check(rd_kafka_commit_transaction(client_, timeout_ms));
   }
 
   void await_fewer_than(std::size_t window) {
@@ -182,6 +200,17 @@ void publish(const options& given) {
   print_row(sent - 1, steady::now() - began, std::move(latencies));
 }
 
+void transact(const options& given) {
+  producer sender{given};
+  sender.init_transactions();
+  sender.transact(given.window);
+  std::size_t sent = 0;
+  const auto began = steady::now();
+  for (; steady::now() - began < given.duration && sent < given.records; sent += given.window)
+    sender.transact(given.window);
+  print_row(sent, steady::now() - began, {});
+}
+
 void replay(const options& given) {
   const auto began = steady::now();
   member{given}.read(given.records);
@@ -202,6 +231,8 @@ int main(int argc, char** argv) {
                       std::stoul(words[6])};
   if (given.workload == "replay")
     replay(given);
+  else if (given.workload == "transact")
+    transact(given);
   else
     publish(given);
   std::_Exit(0); // librdkafka's threads still run

@@ -4,7 +4,8 @@ add_compile_options(${WAYBILL_UNOPTIMISED}) # what hurts nodes here, and counts,
 waybill_program_test(examples
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/examples_test $<TARGET_FILE:waybilld>
           $<TARGET_FILE:waybill> $<TARGET_FILE:example_producer> $<TARGET_FILE:example_consumer>
-  PROGRAMS waybilld waybill example_producer example_consumer
+          $<TARGET_FILE:example_transaction>
+  PROGRAMS waybilld waybill example_producer example_consumer example_transaction
   LABELS system)
 
 # Kills: short forms of what `waybill-kill-run --kills 20` and `main_job.py` do at length.
@@ -42,6 +43,23 @@ add_test(NAME poison_in_step COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/poison_run.py
          --neighbours 500 --in-step --partitions 1 --attempts 5 --rate 200 --timeout 90)
 waybill_label(poison_run LABELS system)
 waybill_label(poison_in_step LABELS system)
+
+# Transactions: the library and the command line, and short forms of `pipeline_test.py`.
+add_executable(waybill-library-transactions library_transactions.cpp)
+target_link_libraries(waybill-library-transactions PRIVATE waybill_client)
+waybill_program_test(ack_and_publish
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ack_and_publish_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill waybilld waybill-library-transactions
+  LABELS system sanitize-node)
+add_executable(waybill-pipeline-worker pipeline_worker.cpp)
+target_link_libraries(waybill-pipeline-worker PRIVATE waybill_client)
+foreach(client IN ITEMS native kafka)
+  waybill_program_test(pipeline_${client}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/pipeline_test.py --bin ${PROJECT_BINARY_DIR}/apps
+            --client ${client} --seed ${WAYBILL_TEST_SEED}
+    PROGRAMS waybill waybilld waybill-pipeline-worker
+    LABELS system)
+endforeach()
 
 # What a scrape costs, and whether that is too much: no test, for a machine has its own pace.
 add_executable(waybill-scrape-bench scrape_bench.cpp)
