@@ -61,8 +61,13 @@ result<void> complete_request(publish_request& request, shared_bytes& batch,
   request.hash = hash_of(batch.view());
   request.messages = checked->messages;
   request.timed = checked->timed;
-  request.is_divisible = request.producer.starts_with(amqp::producer_prefix);
   return {};
+}
+
+result<void> complete_request(publish_request& request, shared_bytes& batch,
+                              const net_limits& limits, const open_producer_call& producer) {
+  request.is_divisible = producer.name.starts_with(amqp::producer_prefix);
+  return complete_request(request, batch, limits, producer.sender);
 }
 
 result<std::string> changed_batch(std::string_view plain, const interception& answer,

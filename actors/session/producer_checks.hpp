@@ -40,6 +40,10 @@ enum class batch_kind : std::uint8_t { plain, prepared };
 /// user as for `check_user_ids`
 [[nodiscard]] result<void> complete_request(publish_request& request, shared_bytes& batch,
                                             const net_limits& limits, std::string_view user);
+/// Likewise for a session's producer, whose name a part's request does not have.
+[[nodiscard]] result<void> complete_request(publish_request& request, shared_bytes& batch,
+                                            const net_limits& limits,
+                                            const open_producer_call& producer);
 /// The batch with an interceptor's changes, which must meet the same limits.
 [[nodiscard]] result<std::string> changed_batch(std::string_view plain, const interception& answer,
                                                 batch_kind kind, const net_limits& limits);

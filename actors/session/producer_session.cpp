@@ -294,7 +294,7 @@ struct producer_session_state {
   void check_and_forward(call_id call, std::uint32_t partition, publish_request&& request,
                          shared_bytes batch) {
     const auto limits = limits_of_session(args.node->bounds, args.producer.name);
-    if (const auto fine = complete_request(request, batch, limits, args.producer.sender); !fine)
+    if (const auto fine = complete_request(request, batch, limits, args.producer); !fine)
       return turn_away(call, fine.error());
     if (interceptor &&
         offered_bytes + plain_bytes_of(batch.view()) > args.node->bounds.net.connection_bytes_max)

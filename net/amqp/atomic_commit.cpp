@@ -25,9 +25,16 @@ frontend::transaction_output output_of(const std::vector<const routed_message*>&
 
 } // namespace
 
+refusal unknown_outcome(const failure& why) {
+  return {reply::connection_forced, "the outcome of the transaction is unknown: " + why.detail};
+}
+
 atomic_commit::atomic_commit(channel_scope& scope, std::vector<routed_message> messages,
                              std::vector<frontend::transaction_input> acks)
-    : scope_{scope}, messages_{std::move(messages)}, acks_{std::move(acks)} {}
+    : scope_{scope}, messages_{std::move(messages)}, acks_{std::move(acks)} {
+  if (std::ranges::any_of(messages_, [](const auto& each) { return each.queue->in_memory; }))
+    acks_.clear();
+}
 
 auto atomic_commit::batches() const -> std::vector<batch_members> {
   struct open_batch {
@@ -53,9 +60,9 @@ auto atomic_commit::batches() const -> std::vector<batch_members> {
   return all;
 }
 
-bool atomic_commit::is_needed() const {
+bool atomic_commit::is_needed(std::size_t settlements) const {
   return scope_.all.sessions.node().has_version(cluster_version_0_3) &&
-         (scope_.incomplete || batches().size() + acks_.size() > 1);
+         (scope_.incomplete || batches().size() + (has_acks() ? settlements : 0) > 1);
 }
 
 task<frontend::transaction_report> atomic_commit::attempt() {
@@ -121,8 +128,7 @@ task<verdict> atomic_commit::run() {
   for (const auto& each : std::exchange(messages_, {}))
     each.what.waiter->failed(why);
   if (report.state == transaction_state::unknown)
-    co_return refusal{reply::connection_forced,
-                      "the outcome of the transaction is unknown: " + why.detail};
+    co_return unknown_outcome(why);
   co_return refusal{reply::precondition_failed, "the transaction was rolled back: " + why.detail};
 }
 

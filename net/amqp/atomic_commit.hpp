@@ -12,8 +12,11 @@ public:
   atomic_commit(channel_scope& scope, std::vector<routed_message> messages,
                 std::vector<frontend::transaction_input> acks);
 
-  /// False if one entry of one partition does it all, or if the cluster has no transactions yet.
-  [[nodiscard]] bool is_needed() const;
+  /// False for one batch or one ack alone, and if the cluster has no transactions yet.
+  /// @param settlements the number of messages that the transaction settles
+  [[nodiscard]] bool is_needed(std::size_t settlements) const;
+  /// False also if the acks have to follow a message for a queue in memory, which can still fail.
+  [[nodiscard]] bool has_acks() const { return !acks_.empty(); }
   /// Every message's waiter hears the outcome, except for those that `send_rest` has to send.
   /// @returns why the channel or the connection closes; none: it is committed
   [[nodiscard]] task<verdict> run();
@@ -33,5 +36,8 @@ private:
   std::vector<routed_message> messages_;
   std::vector<frontend::transaction_input> acks_;
 };
+
+/// It closes the connection: a channel's error would read as a rollback.
+[[nodiscard]] refusal unknown_outcome(const failure& why);
 
 } // namespace waybill::amqp

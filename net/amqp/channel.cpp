@@ -300,17 +300,25 @@ task<verdict> channel::commit() {
   co_await drain();
   scope_.incomplete.reset();
   atomic_commit together{scope_, publishing_.commit(), consuming_.uncommitted_acks()};
-  if (together.is_needed()) {
+  const bool is_atomic = together.is_needed(consuming_.uncommitted_count());
+  if (is_atomic) {
     auto why = co_await together.run();
     if (why)
       co_return why;
-    consuming_.acks_committed();
+    if (together.has_acks())
+      consuming_.acks_committed();
   }
   together.send_rest();
   co_await drain();
+  if (const auto& why = scope_.incomplete;
+      why && why->effect == request_effect::unknown && retry_can_help(why->code))
+    co_return unknown_outcome(*why);
   if (!scope_.incomplete) {
+    const bool is_committed = is_atomic && consuming_.uncommitted_acks().empty();
     consuming_.commit();
     co_await drain();
+    if (is_committed) // a rejection that comes too late only causes a redelivery
+      scope_.incomplete.reset();
   }
   if (scope_.incomplete)
     co_return refusal{reply::precondition_failed,

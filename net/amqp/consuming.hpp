@@ -27,6 +27,7 @@ public:
   void recover();
   /// The transaction's acks of stored queues, for an atomic commit.
   [[nodiscard]] std::vector<frontend::transaction_input> uncommitted_acks() const;
+  [[nodiscard]] std::size_t uncommitted_count() const { return uncommitted_.size(); }
   /// That commit has succeeded, and `commit` has only the other settlements left.
   void acks_committed();
   void commit();

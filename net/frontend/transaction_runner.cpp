@@ -69,7 +69,7 @@ public:
       if (!failure_)
         co_return std::move(report_);
       const bool may_repeat = report_.state == transaction_state::rolled_back &&
-                              passes_soon(*failure_) && (is_replaced_ || !report_.has_used_leases);
+                              passes_soon(*failure_) && !is_replaced_ && !report_.has_used_leases;
       if (!may_repeat || on_.now() + pause >= deadline_)
         co_return failed(*failure_);
       co_await on_.sleep(pause);
@@ -108,6 +108,7 @@ private:
     failure_.reset();
     votes_.clear();
     report_.stored = 0;
+    report_.id.reset();
     co_await open_writers();
     if (!failure_)
       co_await begin();
@@ -179,7 +180,6 @@ private:
     auto begun = co_await asked;
     if (!begun)
       co_return fail(begun.error());
-    is_replaced_ = false;
     report_.id = id_ = begun->id;
     if (begun->state == transaction_state::committed) {
       report_.state = begun->state;

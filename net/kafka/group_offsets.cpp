@@ -135,7 +135,9 @@ frontend::task<> group_handler::prepare_retry(requested_group& group, group_call
   auto fenced = group;
   for (auto& topic : fenced.topics)
     replace_code(topic, error::not_coordinator, error::none);
-  call.fence = co_await ask_positions(fenced, offset_request::kind::read, 0);
+  const auto stored = co_await ask_positions(fenced, offset_request::kind::read, 0);
+  // A hold can also meet a fence that no position shows.
+  call.fence = call.what == group_call::kind::hold ? std::max(stored, call.fence + 1) : stored;
   call.what = group_call::kind::raise_fence;
   co_await host_.run(client_.on(), call);
 }

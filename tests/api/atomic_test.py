@@ -54,6 +54,9 @@ def a_repeat_gets_the_same_receipts(s: Served) -> None:
     rolled_back(s.api, 409, "lease_lost", body)
     same("the outputs", (invoices.consume("reader", 3), parcels.consume("reader", 2)), (list("024"), list("13")))
     same("the acks", (orders.count("stage", "acked"), returns.count("stage", "acked")), (10, 1))
+    s.node.waybill.call("topic", "delete", "parcels", "--yes")
+    problem = s.api.refused(404, "unknown_topic", "POST", LINK, body=body, headers=key)
+    same("a repeat that cannot ask is no rollback", (problem.get("outcome"), problem["effect"]), (None, "unknown"))
 
 
 def one_lost_lease_rolls_all_back(s: Served) -> None:

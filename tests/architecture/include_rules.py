@@ -31,6 +31,8 @@ RULES = STORE | {"config/ip_network.hpp", "config/limits.hpp", "config/placement
 # What a protocol stores in the log or in the metadata. Backups, filters and limits read it without the protocol.
 AMQP_RECORDS = {"storage/amqp/"}
 KAFKA_RECORDS = {"storage/kafka/"}
+# Plain requests, and the rule that a group's owner shares with a transaction's home.
+TRANSACTIONS = {"actors/rules/serving/transaction_requests.hpp", "actors/rules/serving/connection_order.hpp"}
 # What AMQP and Kafka reach the node through: the frontend, and requests that are plain structs.
 PROTOCOL = STORE | MODEL | {"net/frontend/", "tls/", "actors/admin/protocol_requests.hpp", "actors/admin/topic_requests.hpp",
                             "actors/figures/client_info.hpp", "actors/figures/connection_registry.hpp",
@@ -71,9 +73,9 @@ PARTS = {
     "net/frontend/protocol.hpp": MODEL,
     "net/frontend/": MODEL | {"net/client/administration.hpp", "net/listening.hpp", "net/wake_signal.hpp",
                               "net/watch_for_silence.hpp", "storage/kafka/record_batch.hpp", "tls/", "actors/", "config/"},
-    "net/kafka/rules/": RULES | KAFKA_RECORDS | {"storage/amqp/names.hpp"},
+    "net/kafka/rules/": RULES | KAFKA_RECORDS | TRANSACTIONS | {"storage/amqp/names.hpp"},
     "net/amqp/rules/": RULES | AMQP_RECORDS,
-    "net/kafka/": PROTOCOL | KAFKA_RECORDS | {"storage/amqp/names.hpp", "actors/figures/kafka_metrics.hpp"},
+    "net/kafka/": PROTOCOL | KAFKA_RECORDS | TRANSACTIONS | {"storage/amqp/names.hpp", "actors/figures/kafka_metrics.hpp"},
     "net/amqp/": PROTOCOL | AMQP_RECORDS | {"actors/coordination/cluster_records.hpp", "actors/coordination/known_topics.hpp",
                                             "actors/figures/amqp_metrics.hpp", "actors/partition_bell.hpp",
                                             "actors/peer_board.hpp", "actors/rules/", "config/limits.hpp"},

@@ -108,6 +108,19 @@ def positions_follow_the_decision_across_a_kill(node: Node) -> None:
     must_read(node, "output", ["commits: True"])
 
 
+def one_producer_commits_for_two_groups(node: Node) -> None:
+    produce(node.kafka, "both", ["a", "b"])
+    producer = initialised(node, "both")
+    for offset in 1, 2:
+        producer.begin_transaction()
+        for group in "left", "right":
+            with contextlib.closing(consumer(node.kafka, group)) as reader:
+                producer.send_offsets_to_transaction([TopicPartition("both", 0, offset)], reader.consumer_group_metadata(),
+                                                     TIMEOUT)
+        producer.commit_transaction(TIMEOUT)
+    must("both have moved", [stable_position(node, group, "both") for group in ("left", "right")] == [(0, 2)] * 2)
+
+
 def a_former_member_cannot_commit_positions(node: Node) -> None:
     produce(node.kafka, "shared", ["a"])
     producer = initialised(node, "zombie")
@@ -153,5 +166,6 @@ def a_name_belongs_to_its_user(node: Node) -> None:
 if __name__ == "__main__":
     with work_folder() as work, Node.within(parse_bin(__doc__), work, listeners=["kafka", "http"]) as started:
         run_cases(started, only_committed_records_are_read, a_new_producer_fences_the_old_one, a_transaction_times_out,
-                  positions_follow_the_decision_across_a_kill, a_former_member_cannot_commit_positions,
-                  operators_see_a_transaction_and_can_only_roll_it_back, a_name_belongs_to_its_user)
+                  positions_follow_the_decision_across_a_kill, one_producer_commits_for_two_groups,
+                  a_former_member_cannot_commit_positions, operators_see_a_transaction_and_can_only_roll_it_back,
+                  a_name_belongs_to_its_user)

@@ -197,7 +197,7 @@ TEST_CASE_METHOD(transaction_story, "a deletion after the vote does not stop the
   CHECK(final_state() == state::committed);
 }
 
-TEST_CASE_METHOD(transaction_story, "on full disks transactions end, and none begins") {
+TEST_CASE_METHOD(transaction_story, "on full disks transactions end, and acks pass") {
   prepare_kafka();
   home.is_full = input.is_full = output.is_full = true;
   CHECK(code_of(write_part()) == ec::disk_full);
@@ -205,8 +205,20 @@ TEST_CASE_METHOD(transaction_story, "on full disks transactions end, and none be
   must(kind::end);
   CHECK(final_state() == state::committed);
   CHECK(position_of(input.follower.groups(), offset_group).offset == request.position.offset);
-  CHECK(code_of(call(kind::join)) == ec::disk_full);
-  CHECK(code_of(call(kind::begin)) == ec::disk_full);
+  REQUIRE(take(input));
+  request.parts = {{input.id}};
+  request.id = must(kind::begin).id;
+  request.votes = {{input.id, *hold()}};
+  CHECK(must(kind::decide).state == state::committed);
+}
+
+TEST_CASE_METHOD(transaction_story,
+                 "a commit that is repeated after a reset gets no abortable error") {
+  prepare_kafka();
+  must(kind::end);
+  cluster.force(home.id, home.follower.at().index);
+  CHECK(final_state() == state::committed);
+  CHECK(code_of(call(kind::end)) == ec::fenced);
 }
 
 TEST_CASE_METHOD(transaction_story, "a name whose epochs are exhausted gets a new producer id") {
@@ -283,6 +295,49 @@ TEST_CASE_METHOD(transaction_story, "acks that a failover keeps without their en
   CHECK(input.leader->rules().leases().count_of(lease_group)->ready == simulated_keys);
   CHECK(final_state() == state::committed);
   CHECK(counts_in(input).acked.count == 1);
+}
+
+TEST_CASE_METHOD(transaction_story, "a group keeps its kind while its position is held") {
+  prepare_kafka();
+  policy_update change;
+  change.kind = group_kind::leases;
+  CHECK(code_of(answer_of<void>([this, &change](auto then) {
+          input_groups().set(offset_group, change, then);
+        })) == ec::overloaded);
+  must(kind::end);
+  CHECK(final_state() == state::committed);
+  CHECK(position_of(input.follower.groups(), offset_group).offset == message_offset{1});
+}
+
+TEST_CASE_METHOD(transaction_story, "a late position is refused after one of another group") {
+  request.position.number.counter = 2;
+  prepare_kafka();
+  request.commits = false;
+  must(kind::end);
+  request.id = must(kind::join).id;
+  request.position.group = "other";
+  must(kind::hold_position, input.id);
+  request.position.group = offset_group;
+  request.position.number.counter = 1;
+  CHECK(code_of(call(kind::hold_position, input.id)) == ec::fenced);
+}
+
+TEST_CASE_METHOD(transaction_story, "an undecided output that can expire holds up its key") {
+  policy_update change;
+  change.ordered = true;
+  REQUIRE(answer_of<void>([this, &change](auto then) {
+    output.leader->served().groups(cluster.now()).set(lease_group, change, then);
+  }));
+  prepare({.time_to_live = 4 * long_while});
+  REQUIRE(write({std::string{request_producer}, {}, {}, {}, batch_with(simulated_keys)}));
+  for (std::uint64_t other = 1; other < simulated_keys; ++other)
+    CHECK(take(output) == message_offset{other});
+  CHECK_FALSE(take(output));
+  request.commits = GENERATE(true, false);
+  must(kind::decide);
+  cluster.pass(cluster.steps(30));
+  CHECK(take(output) == message_offset{request.commits ? 0 : simulated_keys});
+  CHECK_FALSE(take(output));
 }
 
 TEST_CASE_METHOD(transaction_story, "an output expires only once it is committed") {

@@ -4,6 +4,7 @@
 #include "actors/partition/supervising/supervisor_state.hpp"
 #include "actors/rules/delivery/retention.hpp"
 #include "actors/rules/replication/spread.hpp"
+#include "actors/rules/serving/transaction_requests.hpp"
 #include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
@@ -124,6 +125,8 @@ std::optional<failure> topic_desk::check_room(const std::string& name,
     return failure{ec::partition_offline, "the node is starting or stopping; try again"};
   if (all_.topics.all().contains(name))
     return failure{ec::topic_exists, "topic \"" + name + "\" already exists"};
+  if (name == transactions_topic && partitions == transaction_homes) // no limit stops `tx.commit`
+    return std::nullopt;
   if (partitions < 1 || partitions > most.partitions_max)
     return failure{partitions < 1 ? ec::bad_argument : ec::limit_reached,
                    "a topic must have 1 to " + std::to_string(most.partitions_max) +
@@ -212,6 +215,9 @@ std::vector<std::string> topic_desk::awaited_nodes() const {
 
 void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void> answer) {
   const bool is_clustered = all_.scope.is_clustered();
+  if (name == transactions_topic && wish.replicas == 0 && is_clustered &&
+      all_.peers.placeable().size() + awaited_nodes().size() == 2)
+    wish.replicas = 2;
   if (wish.replicas == 0)
     wish.replicas = is_clustered && !is_whole_cluster() ? replicas_default : 1;
   if (wish.min_in_sync == 0)

@@ -146,8 +146,10 @@ std::optional<message_offset> dispatch::next_in_order(const group& g, message_of
     end = std::max(end, after(g.attempts().rbegin()->first));
   for (; cursor_ < end; cursor_ = after(cursor_)) {
     cursor_ = first_open(g, cursor_);
-    if (!timed_->contains(cursor_) || g.attempts().contains(cursor_) ||
-        in_transaction_.contains(cursor_))
+    const auto timed = timed_->find(cursor_);
+    if (timed == timed_->end() || g.attempts().contains(cursor_) ||
+        in_transaction_.contains(cursor_) ||
+        (timed->second.not_before == wall_time{} && undecided().contains(cursor_)))
       break;
   }
   std::optional<message_offset> next;

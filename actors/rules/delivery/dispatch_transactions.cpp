@@ -15,7 +15,8 @@ void dispatch::committed(const group& g, offset_range range, const moment& now) 
     for (auto at = timed_->lower_bound(open.first); at != timed_->end() && at->first < open.end;
          ++at) {
       plain.remove(just(at->first));
-      place(g, at->first, now);
+      if (!promoted_.contains(at->first))
+        place(g, at->first, now);
     }
     for (const auto& overdue : overdue_.inside(open))
       for (const auto& expired : plain.inside(overdue)) {

@@ -288,6 +288,8 @@ void groups_state::content::change(group& g, const group_record& r, groups_liste
   case group_action::reopen:
     return;
   case group_action::update:
+    if (g.policy().kind == group_kind::offsets && r.policy.kind != group_kind::offsets)
+      transactions.parts().forget_group(g.name()); // a hold that was not applied yet at the check
     kafka_groups -= g.policy().kind == group_kind::offsets ? 1 : 0;
     g.set_policy(r.policy);
     kafka_groups += g.policy().kind == group_kind::offsets ? 1 : 0;

@@ -155,6 +155,9 @@ bool part_table::hold_position(const transaction_step& step, const entry& e) {
   if ((progress.group == position.group && position.number < progress.number) ||
       (own != part.positions.end() && position.number < own->number))
     return false;
+  // The other group's number is forgotten, so its owner has to take a new fence.
+  if (const auto& other = progress.group; !other.empty() && other != position.group)
+    fences_.put(other, {other, std::max(fence_of(other), progress.number.fence + 1), e.stamped});
   progress.group = position.group;
   progress.number = position.number;
   progress.used = e.stamped;

@@ -193,6 +193,8 @@ result<group_record> group_desk::record_for(const std::string& group, const poli
     return record;
   if (const auto fine = groups_state::check_policy(policy, bounds); !fine)
     return fine.error();
+  if (existing && existing->kind != policy.kind && context_.leases().has_holds(group))
+    return context_.held_by_transaction(group);
   if (existing && existing->kind == group_kind::leases && policy.kind == group_kind::offsets)
     if (auto why = objection_to_offsets(context_, group, change))
       return *std::move(why);

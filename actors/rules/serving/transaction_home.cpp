@@ -49,11 +49,15 @@ void transaction_home::leads() {
 std::optional<home_reset> transaction_home::due_reset() const {
   const auto& terms = context_.lead().terms();
   const auto& last = table().last_reset();
-  const bool is_restored = terms.restored.at > last.at;
+  // A single node has no other sign of a restore, so it relies on no order between two clocks.
+  const bool is_own_mark = !terms.is_clustered && terms.restored.at != wall_time{};
+  const bool is_restored = is_own_mark ? terms.restored.at != last.at : terms.restored.at > last.at;
   if (table().is_home() && terms.record.forced <= last.forced &&
       (terms.is_clustered || !is_restored))
     return std::nullopt;
-  return home_reset{terms.record.forced, std::max(context_.lead().stamp(), terms.restored.at),
+  return home_reset{terms.record.forced,
+                    is_own_mark ? terms.restored.at
+                                : std::max(context_.lead().stamp(), terms.restored.at),
                     !is_restored || !terms.restored.is_at_cut};
 }
 
@@ -112,7 +116,8 @@ void transaction_home::append(decision_record record, on_commit then) {
 std::optional<failure> transaction_home::objection_to(const transaction_request& request) const {
   if (auto why = too_many_partitions(request.parts.size()))
     return why;
-  if (auto why = context_.no_room())
+  // A transaction of acks alone makes room, and a full disk refuses the outputs of any other.
+  if (auto why = context_.no_room(); why && why->code != ec::disk_full)
     return why;
   if (running_.size() + beginning_ < context_.bounds().delivery.undecided_max)
     return std::nullopt;

@@ -81,9 +81,12 @@ std::optional<failure> transaction_names::objection_to(const transaction_request
   if (known != nullptr && asking.id != 0 && asking == known->previous &&
       (opens || request.raises_epoch))
     return std::nullopt;
+  // A commit may be a repeat, and after `unknown_producer` clients abort and send everything again.
+  const bool commits = request.what == request_kind::end && request.commits;
   if (known == nullptr || (!opens && asking.id != known->producer.id))
-    return failure{ec::unknown_producer, "the transactional id has expired, or its home was "
-                                         "restored: initialise the producer again"};
+    return failure{commits ? ec::fenced : ec::unknown_producer,
+                   "the transactional id has expired, or its home was "
+                   "restored: initialise the producer again"};
   if (asking != known->producer)
     return name_is_fenced();
   if (opens || request.raises_epoch ||

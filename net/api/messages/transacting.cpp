@@ -132,6 +132,10 @@ json rollback_fields(const frontend::transaction_report& report) {
 reply format_transaction(const transaction_summary& request,
                          const frontend::transact_report& report) {
   const auto& outcome = report.outcome;
+  // The home has not been asked whether an earlier request with this key has committed.
+  if (outcome.state == transaction_state::rolled_back && request.has_key && !outcome.id &&
+      outcome.why.code != ec::number_reused)
+    throw problem{outcome.why}.with_effect(request_effect::unknown);
   if (outcome.state == transaction_state::rolled_back)
     throw problem{outcome.why, rollback_fields(outcome)}.with_effect(request_effect::not_applied);
   const auto id = outcome.id ? to_string(*outcome.id) : "";

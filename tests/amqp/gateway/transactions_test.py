@@ -11,8 +11,10 @@ import pika  # type: ignore[import]
 
 from clients import Channel, amqp_node, bodies_of, confirming, connect, next_message, ready_in
 from support.checks import must, say, until
-from support.cluster import work_folder
+from support.cluster import Cluster, work_folder
 from support.programs import Node, parse_bin
+
+ONE_ONLY = {"x-max-length": 1, "x-overflow": "reject-publish"}
 
 
 def transactional(connection: Any, *queues: str) -> Channel:
@@ -23,20 +25,37 @@ def transactional(connection: Any, *queues: str) -> Channel:
     return channel
 
 
+def must_not_commit(channel: Channel, words: str) -> None:
+    try:
+        channel.tx_commit()
+        must("the commit fails", False)
+    except pika.exceptions.ChannelClosedByBroker as closed:
+        must(f"the reply says `{words}`", closed.reply_code == 406 and words in closed.reply_text, closed)
+
+
+def no_input_is_acknowledged_if_a_queue_has_no_room(node: Node) -> None:
+    for is_in_memory, words in (False, "rolled back"), (True, "partial tx completion"):
+        with connect(node.amqp) as connection:
+            plain, channel = confirming(connection), transactional(connection, "requests", "journal")
+            short = plain.queue_declare("", durable=not is_in_memory, exclusive=is_in_memory, arguments=ONE_ONLY).method.queue
+            plain.basic_publish("", "requests", b"input")
+            channel.basic_ack(next_message(channel, "requests")[0].delivery_tag)
+            for queue in "journal", short, short:
+                channel.basic_publish("", queue, b"output")
+            must_not_commit(channel, words)
+            must("the input returns", next_message(plain, "requests", True)[2] == b"input")
+
+
 def a_full_queue_rolls_everything_back(node: Node) -> None:
     with connect(node.amqp) as connection:
         plain, channel = confirming(connection), transactional(connection, "jobs", "results")
-        plain.queue_declare("full", durable=True, arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
+        plain.queue_declare("full", durable=True, arguments=ONE_ONLY)
         for queue in "jobs", "full":
             plain.basic_publish("", queue, b"before")
         channel.basic_ack(next_message(channel, "jobs")[0].delivery_tag)
         for queue in "results", "full":
             channel.basic_publish("", queue, b"refused")
-        try:
-            channel.tx_commit()
-            must("the commit fails", False)
-        except pika.exceptions.ChannelClosedByBroker as closed:
-            must("the reply is a rollback", closed.reply_code == 406 and "rolled back" in closed.reply_text, closed)
+        must_not_commit(channel, "rolled back")
         must("the input returns", next_message(plain, "jobs", True)[2] == b"before")
         must("no output is visible", (bodies_of(plain, "results"), bodies_of(plain, "full")) == ([], ["before"]))
 
@@ -92,10 +111,22 @@ def kills_neither_lose_nor_repeat_a_message(node: Node) -> None:
             must(f"{queue} has each message once", sorted(bodies_of(channel, queue)) == sent)
 
 
+def two_nodes_commit_at_the_limit_of_topics(cluster: Cluster) -> None:
+    until("both nodes are there", lambda: cluster.try_call("topic", "create", "only", "--replicas=2", "--partitions=2")[0] == 0)
+    with connect(cluster.nodes["1"].amqp) as connection:
+        channel = transactional(connection)
+        for key in "abcdefgh":
+            channel.basic_publish("waybill.topics", "only", key.encode(), pika.BasicProperties(headers={"waybill-key": key}))
+        channel.tx_commit()
+    must("the homes have two replicas", len(cluster.partitions()["waybill.transactions", 0]["replicas"]) == 2)
+
+
 if __name__ == "__main__":
+    with work_folder() as work, Cluster(parse_bin(__doc__), work, 2, "--partitions.topics-max=1") as pair:
+        two_nodes_commit_at_the_limit_of_topics(pair)
     with work_folder() as work, amqp_node(parse_bin(__doc__), work) as started:
         for case in (a_full_queue_rolls_everything_back, a_commit_is_visible_in_every_queue_when_it_is_answered,
-                     kills_neither_lose_nor_repeat_a_message):
+                     no_input_is_acknowledged_if_a_queue_has_no_room, kills_neither_lose_nor_repeat_a_message):
             say(case.__name__.replace("_", " "))
             case(started)
             started.waybill.call("audit")
