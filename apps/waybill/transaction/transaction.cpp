@@ -60,7 +60,10 @@ status list_undecided(context& c, const transaction_list_settings& s) {
       throw;
   }
   if (is_table && (!t.empty() || is_complete))
-    print(t.empty() ? "No undecided transactions.\n" : t.text());
+    print(!t.empty() ? t.text()
+          : s.topic == transactions_topic
+              ? "No running transactions. For prepared messages, name their topic.\n"
+              : "No undecided transactions.\n");
   if (is_table && count > most)
     c.err.note("Only the first " + grouped(most) + " are shown: --max shows more.");
   return is_complete ? status::done : status::failed;
