@@ -101,6 +101,8 @@ TEST_CASE(
       exchange.setName(kj::StringPtr{"orders"}.asBytes());
       exchange.setType("direct");
     }
+    if (method.getProto().getName() == "transact")
+      request.init("transaction").as<wire::Transaction>().initBatches(1)[0].setTopic("orders");
     const auto response = request.send().wait(rpc.getWaitScope());
     const std::string name = method.getProto().getName().cStr(), told = kj::str(response).cStr();
     if (told.find("code = notAllowed") == std::string::npos) {
