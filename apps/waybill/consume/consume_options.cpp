@@ -74,7 +74,7 @@ input's key. That message and the ack are one transaction, so each input has at 
 although the command may run again after a crash. Empty output publishes nothing, and acknowledges
 the input. A command that fails publishes nothing, and output beyond 16 MiB or the node's limit is a
 failed attempt. While TOPIC is full or unavailable, processing pauses and no attempt is counted. If
-no node reports the outcome within --timeout, it is counted as unknown, which is no failure: either
+no node reports the outcome within --timeout, it is counted as unknown, and not as failed: either
 both have taken effect, or the input is redelivered.
 
 --worker PROGRAM starts one long-running program per job, through the shell. For each message, the

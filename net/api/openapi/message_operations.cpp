@@ -197,7 +197,7 @@ void add_transaction_operations(operation_table& table) {
                         "Publish messages and acknowledge leases, all or nothing");
   row.needs_body = true;
   row.accepted = "The outcome is unknown: repeat the request with the same Idempotency-Key";
-  row.with_notes("200: committed. 202: unknown, which is no failure. A problem with `outcome` is a "
+  row.with_notes("200: committed. 202: unknown, and not a failure. A problem with `outcome` is a "
                  "rollback. The limits of one publish and of one ack apply to the whole request.")
       .with_headers({idempotency_key(),
                      {"traceparent", value_type::text, "As for a publish"},
