@@ -49,6 +49,8 @@ def filters_and_transactions(s: Served) -> None:
         *outcomes, counts = s.waybill.objects("transaction", word, b)
         same(word, s.api.call("POST", f"{link}/transactions/{word}", body={"receipts": [a]}),
              counts | {"items": [each | {"receipt": a} for each in outcomes]})
+    done = s.api.call("POST", "/v1/transactions", body={"messages": [{"topic": "kinds", "body": "atomic"}]})
+    must("an output's trace names its transaction", done["transaction"] in s.waybill.call("trace", done["receipts"][0]))
 
 
 def topics_and_groups(s: Served) -> None:
