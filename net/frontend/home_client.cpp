@@ -4,6 +4,7 @@
 #include "actors/admin/protocol_requests.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "net/model/calls.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill::frontend {
 
@@ -51,6 +52,7 @@ task<result<resolved_ptr>> home_client::topic(if_missing then) {
 
 partition_id home_client::choose(const resolved_topic& homes, std::string_view name) {
   const auto count = static_cast<std::uint32_t>(homes.partitions.size());
+  WAYBILL_ASSERT(count > 0);
   if (!name.empty())
     return {homes.id, partition_of_key(name, count)};
   for (const auto suits :

@@ -159,6 +159,7 @@ private:
 
   [[nodiscard]] std::vector<listed_part> parts() const {
     std::vector<listed_part> all;
+    all.reserve(outputs_.size() + plan_.inputs.size());
     for (const auto& [partition, outputs] : outputs_)
       all.push_back({partition, plan_.outputs[outputs.front()].topic});
     std::set<partition_id> inputs;
