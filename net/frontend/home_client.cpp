@@ -43,6 +43,8 @@ task<result<resolved_ptr>> home_client::topic(if_missing then) {
       co_return failure{ec::partition_offline,
                         "the topic " + name + " is being created; try again"};
   }
+  if (found && (*found)->partitions.empty())
+    co_return failure{ec::partition_offline, "the homes of transactions are starting; try again"};
   if (found) {
     recent_ = *found;
     recent_until_ = loop_.now() + homes_valid_for;
