@@ -73,7 +73,12 @@ bool is_end_of_a_log(const std::string& wrong, const std::string& path) {
 
 TEST_CASE("damage to any file is named, or harmless, or the end of a log", "[storage_faults]") {
   std::map<std::string, std::uint64_t> verdicts;
-  for (std::uint64_t seed = 0; seed < histories(1'000); ++seed) {
+  // In a short run the counts depend on chance, so it goes on a little until it has seen enough.
+  const auto planned = [&verdicts] {
+    const bool has_enough = std::min(verdicts["refused"], verdicts["named"]) > histories(200);
+    return std::min<std::uint64_t>(histories(has_enough ? 1'000 : 1'500), 1'000);
+  };
+  for (std::uint64_t seed = 0; seed < planned(); ++seed) {
     std::mt19937_64 random{seed};
     const bool checkpointed = random() % 2 == 0;
     fault_env env;
