@@ -97,7 +97,7 @@ auto kafka_intake::try_admit(const batch& next, milliseconds now) -> std::option
   made.request.producer = kafka_producer;
   made.request.previous = next.options.previous();
   made.ticket->is_lowest = next.options.is_lowest;
-  if (const auto fine = complete_request(made.request, made.what.bytes, limits, sender_); !fine)
+  if (const auto fine = convert_records(made.request, made.what.bytes, limits, sender_); !fine)
     return admitted{next, fine.error()};
   made.ticket->memory.resize(made.what.bytes.size());
   if (!is_numbered)

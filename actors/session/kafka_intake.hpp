@@ -29,7 +29,7 @@ public:
     ticket_ptr ticket{};
   };
 
-  /// `node` outlives this. @param sender as in `complete_request`
+  /// `node` outlives this. @param sender as in `convert_records`
   kafka_intake(node_context& node, topic_id topic, std::string sender)
       : node_{node}, topic_{topic}, sender_{std::move(sender)} {}
 

@@ -8,8 +8,6 @@
 
 namespace waybill {
 
-namespace {
-
 result<void> convert_records(publish_request& request, shared_bytes& batch,
                              const net_limits& limits, std::string_view user) {
   auto converted = kafka::convert(
@@ -35,8 +33,6 @@ result<void> convert_records(publish_request& request, shared_bytes& batch,
   return {};
 }
 
-} // namespace
-
 batch_kind kind_of(const publish_request& request) {
   return request.is_prepared && !is_part_producer(request.producer) ? batch_kind::prepared
                                                                     : batch_kind::plain;
@@ -51,23 +47,16 @@ net_limits limits_of_session(const limits& all, std::string_view producer) {
   return own;
 }
 
-result<void> complete_request(publish_request& request, shared_bytes& batch,
-                              const net_limits& limits, std::string_view user) {
-  if (request.producer == kafka_producer)
-    return convert_records(request, batch, limits, user);
-  const auto checked = check_sent(batch.view(), kind_of(request), limits, user);
+result<void> complete_request(publish_request& request, const shared_bytes& batch,
+                              const net_limits& limits, const open_producer_call& producer) {
+  const auto checked = check_sent(batch.view(), kind_of(request), limits, producer.sender);
   if (!checked)
     return checked.error();
   request.hash = hash_of(batch.view());
   request.messages = checked->messages;
   request.timed = checked->timed;
-  return {};
-}
-
-result<void> complete_request(publish_request& request, shared_bytes& batch,
-                              const net_limits& limits, const open_producer_call& producer) {
   request.is_divisible = producer.name.starts_with(amqp::producer_prefix);
-  return complete_request(request, batch, limits, producer.sender);
+  return {};
 }
 
 result<std::string> changed_batch(std::string_view plain, const interception& answer,

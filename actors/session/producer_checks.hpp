@@ -35,15 +35,14 @@ enum class batch_kind : std::uint8_t { plain, prepared };
 }
 
 [[nodiscard]] net_limits limits_of_session(const limits& all, std::string_view producer);
-/// Checks the batch, and fills in what the request says of it, except its body. A batch of Kafka's
-/// is replaced by its conversion, and `request.previous` comes with its append time, or 0. @param
-/// user as for `check_user_ids`
-[[nodiscard]] result<void> complete_request(publish_request& request, shared_bytes& batch,
-                                            const net_limits& limits, std::string_view user);
-/// Likewise for a session's producer, whose name a part's request does not have.
-[[nodiscard]] result<void> complete_request(publish_request& request, shared_bytes& batch,
+/// Checks the batch, and fills in what the request says of it, except its body.
+[[nodiscard]] result<void> complete_request(publish_request& request, const shared_bytes& batch,
                                             const net_limits& limits,
                                             const open_producer_call& producer);
+/// Likewise for a batch of Kafka's, which is replaced by its conversion. `request.previous` comes
+/// with its append time, or 0. @param user as for `check_user_ids`
+[[nodiscard]] result<void> convert_records(publish_request& request, shared_bytes& batch,
+                                           const net_limits& limits, std::string_view user);
 /// The batch with an interceptor's changes, which must meet the same limits.
 [[nodiscard]] result<std::string> changed_batch(std::string_view plain, const interception& answer,
                                                 batch_kind kind, const net_limits& limits);

@@ -50,7 +50,8 @@ std::optional<std::uint64_t> declared_messages(const transaction_plan& plan) {
 
 transaction_report refusal_of(const transaction_plan& plan, const failure& why) {
   const auto attempt = plan.request.attempt;
-  if (attempt > 1 || (attempt == 0 && !plan.key.empty() && retry_can_help(why.code)))
+  const bool may_pass = retry_can_help(why.code) || why.code == ec::in_doubt;
+  if (attempt > 1 || (attempt == 0 && !plan.key.empty() && may_pass))
     return {transaction_state::unknown, perhaps_applied(why)};
   return {transaction_state::rolled_back, not_applied(why)};
 }

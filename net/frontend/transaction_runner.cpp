@@ -79,11 +79,7 @@ public:
 private:
   /// Only a begin under the key proves that no other attempt of the request has committed.
   transaction_report failed(const failure& why) {
-    const auto attempt = plan_.request.attempt;
-    const bool may_have_earlier =
-        !plan_.key.empty() && !report_.id &&
-        (attempt > 1 || (attempt == 0 && (passes_soon(why) || why.code == ec::in_doubt)));
-    if (may_have_earlier || is_replaced_)
+    if (is_replaced_ || (!report_.id && refusal_of(plan_, why).state == transaction_state::unknown))
       report_.state = transaction_state::unknown;
     report_.why =
         report_.state == transaction_state::unknown ? perhaps_applied(why) : not_applied(why);
