@@ -42,7 +42,7 @@ constexpr bool is_known(close_verdict x) { return x <= close_verdict::in_use; }
 constexpr bool is_known(settle_kind x) { return x <= settle_kind::hold; }
 constexpr bool is_known(transaction_state x) { return x <= transaction_state::unknown; }
 constexpr bool is_known(transaction_request::kind x) {
-  return x <= transaction_request::kind::end_part;
+  return x <= transaction_request::kind::force_part;
 }
 constexpr bool is_known(seek_target::kind x) { return x <= seek_target::kind::time; }
 constexpr bool is_known(verify_finding x) { return x <= verify_finding::lost; }

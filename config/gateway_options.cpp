@@ -56,6 +56,11 @@ void add_kafka(std::vector<option>& to) {
       "Whether a Kafka client's batch is refused if it is larger than its topic's "
       "max.message.bytes.",
       [](auto& in) -> auto& { return in.kafka.enforce_max_message_bytes; }));
+  to.push_back(toggle(
+      "kafka.transaction-markers",
+      "Whether the end of a transaction takes an offset, as in Kafka. It counts as a rolled-back "
+      "message.",
+      [](auto& in) -> auto& { return in.kafka.transaction_markers; }));
 }
 
 } // namespace waybill::option_kinds

@@ -104,6 +104,7 @@ struct node_settings {
     std::string advertise{};
     bool auto_create = true;
     bool enforce_max_message_bytes = false;
+    bool transaction_markers = false;
   } kafka{};
 };
 

@@ -614,7 +614,7 @@ struct RegisteredName {
   name @1 :Data;
   used @2 :Int64;
   last @3 :TransactionId; # absent: none
-  outcome @4 :UInt8;      # of `last`, as in HomeTransaction
+  outcome @4 :UInt8;      # of `last`, as in HomeTransaction; 3: an operator has committed it
   user @5 :Text;          # of kind 1, like the next three
   producer @6 :TransactionProducer;
   previous @7 :TransactionProducer;

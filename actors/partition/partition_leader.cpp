@@ -34,7 +34,8 @@ leader_terms terms_of(const partition_leader_args& args) {
                      .replicas = args.replicas,
                      .is_clustered = args.node->cluster.is_clustered,
                      .pace = pace_of(args.node->cluster),
-                     .restored = args.node->restored};
+                     .restored = args.node->restored,
+                     .writes_markers = args.node->writes_markers};
   if (terms.is_clustered && args.partitions > 1)
     terms.broadcast_grace = args.node->cluster.broadcast_grace;
   for (const auto& each : args.peers)

@@ -140,7 +140,8 @@ struct registered_name {
   std::string name{};
   wall_time used{};
   std::optional<transaction_id> last{}; ///< none: it has begun none in its epoch
-  transaction_state outcome = transaction_state::undecided; ///< of `last`
+  /// Of `last`; `unknown`: an operator has committed it.
+  transaction_state outcome = transaction_state::undecided;
   // Of a producer.
   std::string user{}; ///< empty: nobody owns it
   transaction_producer producer{};
@@ -162,7 +163,9 @@ struct home_transaction {
   std::chrono::milliseconds timeout{};
   std::vector<listed_part> parts{};
   transaction_state outcome = transaction_state::undecided;
-  bool is_in_doubt = false; ///< the home may have lost its decision, so an operator decides
+  /// The home may have lost its decision, so an operator decides. A commit leaves the doubt: no
+  /// vote proves that all outputs are stored.
+  bool is_in_doubt = false;
   friend bool operator==(const home_transaction&, const home_transaction&) = default;
 };
 

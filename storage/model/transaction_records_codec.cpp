@@ -174,7 +174,7 @@ struct transaction_codec {
             .name = bytes_of(in.getName()),
             .used = time_of(in.getUsed()),
             .last = in.hasLast() ? std::optional{read(in.getLast())} : std::nullopt,
-            .outcome = enumerator_of(in.getOutcome(), transaction_state::rolled_back),
+            .outcome = enumerator_of(in.getOutcome(), transaction_state::unknown),
             .user = string_of(in.getUser()),
             .producer = read(in.getProducer()),
             .previous = read(in.getPrevious()),

@@ -4,6 +4,7 @@ from commands import same
 from nodes import parse_bin, ready
 from support.checks import must, until
 from support.cluster import a_cluster
+from support.zookeeper import ZOOKEEPER
 from topic import Topic
 
 LINK = "/v1/transactions"
@@ -15,6 +16,11 @@ def main() -> None:
         orders = Topic(first, "orders", 3)
         body = {"messages": [{"topic": "orders", "body": str(each), "partition": each} for each in range(3)]}
         key, unheard = {"Idempotency-Key": "heard"}, {"Idempotency-Key": "unheard"}
+        cluster.kill(ZOOKEEPER)
+        answer = first.ask("POST", LINK, body=body)
+        same("the first transaction needs ZooKeeper", (answer.status // 100, answer.json()["outcome"]), (5, "rolled-back"))
+        cluster.start()
+        until("it commits then", lambda: first.ask("POST", LINK, body=body, headers=key).status == 200)
         original = first.call("POST", LINK, body=body, headers=key)
         cluster.kill("2", "3")
         answer = first.ask("POST", LINK, body=body, headers=unheard)

@@ -191,6 +191,28 @@ def takeover(cluster: Cluster) -> None:
     say("a takeover rolls an open transaction back")
 
 
+def adoption_without_a_cut(cluster: Cluster) -> None:
+    producer = open_transaction(cluster)
+    cluster.stop("1")
+    copied = shutil.copytree(cluster.data("1"), cluster.work / "copied")
+    cluster.start()
+    continue_from(cluster, copied)
+    cluster.call("cluster", "adopt", "--yes")
+    must_not_commit(producer)
+    until("the alarm asks for a decision", lambda: "transaction-in-doubt" in cluster.try_call("status")[1])
+    (anchor,) = cluster.objects("transaction", "list")
+    cluster.call("transaction", "commit", anchor["receipt"])
+    for topic in "orders", "invoices":
+        until(f"{topic} shows what was stored", lambda: fetched(cluster, topic) == ["whole", "first half"])
+    until("the alarm ends", lambda: "transaction-in-doubt" not in cluster.try_call("status")[1])
+    cluster.call("audit", "--deep")
+    cluster.call("backup", "run", cluster.work / "archive")
+    cluster.call("backup", "verify", cluster.work / "archive")
+    faults = [*read_again(cluster.work / "archive")["faults"], *read_directory(cluster.work / "old")[2]]
+    must("the second readers know markers", not faults, faults)
+    say("any other adoption leaves an open transaction to an operator")
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with work_folder() as work:
@@ -206,6 +228,8 @@ def main() -> None:
         restored_transaction(single)
     with work_folder() as work, Cluster(binaries, work, 1) as cluster:
         takeover(cluster)
+    with work_folder() as work, Cluster(binaries, work, 1, "--kafka.transaction-markers=true") as cluster:
+        adoption_without_a_cut(cluster)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ from entries import Entry
 from flat_array import Capnp
 
 ROLLBACK_PAGES = "/rollbacks"  # the group under which they are stored
-PART_PRODUCER = re.compile(rb"waybill\.transactions/.+|waybill-kafka\.\d+")
+PART_PRODUCER = re.compile(rb"waybill\.transactions/.+|waybill-kafka(\.\d+)?")
 
 
 def plain_batch(batch: bytes) -> bytes:

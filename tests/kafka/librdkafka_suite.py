@@ -34,6 +34,7 @@ SPLIT = {"0081_admin": r"^ +(do_test_(?!apis)\w+)\(", "0113_cooperative_rebalanc
 # Hundreds of partitions would time others out, and 0103 gives the client's own thread 1 ms to answer.
 ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions", "0103_transactions")
 WITH_LOGIN = ("0135", "0142")  # without one they skip themselves
+WITH_MARKERS = ("0061", "0103", "0137")  # their last cases count the offsets that ends of transactions take
 TIMEOUT = 1200  # seconds; the tests have shorter ones of their own
 CLONE_NEWNET = 0x40000000
 
@@ -63,7 +64,8 @@ def list_runs(source: Path) -> list[Run]:
         name = row.partition(",")[0].strip()
         is_local = "TEST_F_LOCAL" in row or name.endswith("_mock")  # two lack the flag, but use only librdkafka's mock
         if not is_local and "TEST_F_MANUAL" not in row:
-            scenario = "login" if name.startswith(WITH_LOGIN) else "noautocreate" if "noautocreate" in row else "default"
+            scenario = ("login" if name.startswith(WITH_LOGIN) else "markers" if name.startswith(WITH_MARKERS)
+                        else "noautocreate" if "noautocreate" in row else "default")
             by_number.setdefault((scenario, name[:4]), []).append(name)
     runs = []
     for (scenario, number), tests in by_number.items():
@@ -100,7 +102,7 @@ def execute(run: Run, source: Path, cluster: Cluster, logs: Path) -> dict[str, t
     log, began = logs / f"{names_of(run)[0]}.log", time.monotonic()
     with open(log, "wb") as output:
         subprocess.run(["timeout", "-sKILL", str(TIMEOUT), source / "build" / "tests" / "test-runner", "-L", "-V", KAFKA_VERSION,
-                        "-s", run.scenario.replace("login", "default")], cwd=source / "tests", env=environment,
+                        "-s", run.scenario if run.scenario == "noautocreate" else "default"], cwd=source / "tests", env=environment,
                        stdin=subprocess.DEVNULL, stdout=output, stderr=output)
     text = log.read_text(errors="replace")
     results = {}
@@ -151,7 +153,8 @@ def main() -> None:
     step(source, "ip", "link", "set", "lo", "up")
     results: dict[str, tuple[str, str]] = {}
     for scenario in sorted({run.scenario for run in runs}):
-        os.environ.update(WAYBILLD_KAFKA_PARTITIONS="4", WAYBILLD_KAFKA_AUTO_CREATE=str(scenario != "noautocreate").lower())
+        os.environ.update(WAYBILLD_KAFKA_PARTITIONS="4", WAYBILLD_KAFKA_AUTO_CREATE=str(scenario != "noautocreate").lower(),
+                          WAYBILLD_KAFKA_TRANSACTION_MARKERS=str(scenario == "markers").lower())
         with a_cluster(options.bin) as cluster, ThreadPoolExecutor(options.jobs) as pool:
             configure(cluster, scenario)
             processes = cluster.pids()

@@ -163,8 +163,31 @@ def a_name_belongs_to_its_user(node: Node) -> None:
     producer.commit_transaction(TIMEOUT)
 
 
+def a_marker_takes_an_offset_and_reaches_nobody(node: Node) -> None:
+    create_topic(node.kafka, "marked")
+    node.waybill.call("group", "set", "marked", "early", "--ordered")
+    producer = initialised(node, "marked")
+    for value in "first", "aborted", "second":
+        begin_with(producer, value, "marked")
+        (producer.abort_transaction if value == "aborted" else producer.commit_transaction)(TIMEOUT)
+    produce(node.kafka, "marked", ["plain"])
+    must("a marker's trace says what it is", "marks the end" in node.waybill.call("trace", "marked/0/1"))
+    until("the metrics count the markers as rolled back",
+          lambda: 'decided_total{topic="marked",outcome="rolled_back"} 4' in ask_http(node.http, "/metrics")[1])
+    for group in "early", "late":
+        found = values_of(read_partition(node.kafka, "marked"))
+        must("the offsets are Kafka's", found == [(0, "first"), (4, "second"), (6, "plain")], found)
+        native = node.waybill.call("consume", "marked", "--group", group, "--max", "3").split()
+        must("a native group gets no marker", sorted(native) == ["first", "plain", "second"], native)
+        node.kill()
+        node.start()
+
+
 if __name__ == "__main__":
-    with work_folder() as work, Node.within(parse_bin(__doc__), work, listeners=["kafka", "http"]) as started:
+    binaries, listeners = parse_bin(__doc__), ["kafka", "http"]
+    with work_folder() as work, Node.within(binaries, work, "--kafka.transaction-markers=true", listeners=listeners) as started:
+        run_cases(started, a_marker_takes_an_offset_and_reaches_nobody)
+    with work_folder() as work, Node.within(binaries, work, listeners=listeners) as started:
         run_cases(started, only_committed_records_are_read, a_new_producer_fences_the_old_one, a_transaction_times_out,
                   positions_follow_the_decision_across_a_kill, one_producer_commits_for_two_groups,
                   a_former_member_cannot_commit_positions, operators_see_a_transaction_and_can_only_roll_it_back,

@@ -111,6 +111,7 @@ public:
   world time;
   limits bounds;
   restored_directory restored;
+  bool writes_markers = false;
   std::deque<simulated_partition> partitions;
 
 private:

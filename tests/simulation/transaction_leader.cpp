@@ -21,7 +21,8 @@ leader_terms terms_for(const transaction_cluster& cluster, const simulated_parti
           .version = 1,
           .committed = {},
           .is_clustered = true,
-          .restored = cluster.restored};
+          .restored = cluster.restored,
+          .writes_markers = cluster.writes_markers};
 }
 
 } // namespace

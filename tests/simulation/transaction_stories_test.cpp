@@ -1,4 +1,5 @@
 // What random histories of transactions do not reach: operators, deletions and limits.
+#include "actors/rules/backup/cut.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "storage/model/transaction_entries.hpp"
 #include "transaction_cluster.hpp"
@@ -65,12 +66,15 @@ struct transaction_story {
     request.id = must(kind::begin).id;
     request.votes = {{input.id, *hold()}, {output.id, *write_part(of_output)}};
   }
-  void prepare_kafka() {
+  void write_kafka() {
     request.name = "name";
     request.producer = must(kind::open_name).producer;
     request.id = must(kind::join).id;
     REQUIRE(write(
         {kafka_producer_of(request.producer.id), request.producer.epoch, {}, {}, batch_with(1)}));
+  }
+  void prepare_kafka() {
+    write_kafka();
     must(kind::hold_position, input.id);
   }
   /// By the receipt of the partition's first message, as `request.commits` says.
@@ -138,7 +142,43 @@ TEST_CASE_METHOD(transaction_story, "a forced home leaves its anchors to an oper
   CHECK(decide_by_hand(home, "user") == ec::not_allowed);
   CHECK(decide_by_hand(home) == ec::none);
   CHECK(final_state() == asked_state());
-  CHECK(counts_in(input).acked.count == (request.commits ? 1 : 0));
+  CHECK(take(input) == message_offset{});
+}
+
+TEST_CASE_METHOD(transaction_story, "an operator's commit loses no input whose output is missing") {
+  REQUIRE(take(input));
+  request.name = "key";
+  request.id = must(kind::begin).id;
+  REQUIRE(hold());
+  cluster.force(home.id, home.follower.at().index);
+  cluster.pass(long_while);
+  cluster.depose(input.id, leader_fate::dies, 0);
+  REQUIRE(decide_by_hand(home) == ec::none);
+  CHECK(must(kind::outcome).state == state::undecided); // as a part's check-back hears it
+  cluster.depose(home.id, leader_fate::dies, 0);
+  cluster.elect(home.id);
+  cluster.elect(input.id);
+  cluster.pass(long_while);
+  CHECK_FALSE(cluster.has_transactions());
+  CHECK(take(input) == message_offset{});
+  CHECK(code_of(call(kind::begin)) == ec::in_doubt); // a repeat confirms nothing
+  CHECK(std::ranges::any_of(home.log, [this](const entry& each) {
+    return std::ranges::count(entries_named_by(each), input.id, &named_entry::partition) == 1;
+  }));
+}
+
+TEST_CASE_METHOD(transaction_story, "an operator's commit moves no position") {
+  request.parts = {{output.id}};
+  write_kafka();
+  const auto unlisted = home.follower.at().index;
+  request.parts = {{input.id}};
+  must(kind::join);
+  must(kind::hold_position, input.id);
+  cluster.force(home.id, GENERATE(true, false) ? unlisted : home.follower.at().index);
+  cluster.pass(long_while);
+  REQUIRE(decide_by_hand(home) == ec::none);
+  CHECK(final_state() == state::committed);
+  CHECK_FALSE(position_of(input.follower.groups(), offset_group).offset);
 }
 
 TEST_CASE_METHOD(transaction_story, "a part whose anchor is lost waits for an operator") {
@@ -338,6 +378,26 @@ TEST_CASE_METHOD(transaction_story, "an undecided output that can expire holds u
   cluster.pass(cluster.steps(30));
   CHECK(take(output) == message_offset{request.commits ? 0 : simulated_keys});
   CHECK_FALSE(take(output));
+}
+
+TEST_CASE_METHOD(transaction_story, "a marker holds up no publish to a group with a byte limit") {
+  cluster.writes_markers = true;
+  cluster.depose(output.id, leader_fate::dies, 0);
+  cluster.elect(output.id);
+  cluster.pass(long_while);
+  policy_update change;
+  change.max_bytes = 1'000'000;
+  change.overflow = overflow_mode::refuse;
+  REQUIRE(answer_of<void>([this, &change](auto then) {
+    output.leader->served().groups(cluster.now()).set(lease_group, change, then);
+  }));
+  prepare_kafka();
+  request.what = kind::end;
+  home.leader->transact(request, [](const auto&) {});
+  cluster.pass_until([this] { return output.leader->rules().log().next_offset().value == 2; },
+                     "no marker is appended");
+  CHECK(code_of(write({std::string{request_producer}, {}, {}, {}, batch_with(1)})) == ec::none);
+  CHECK(output.table().state_of({1}) == state::rolled_back);
 }
 
 TEST_CASE_METHOD(transaction_story, "an output expires only once it is committed") {

@@ -57,6 +57,9 @@ void figures_teller::applied(const entry& e, const applied_entry& changes, const
     return;
   if (e.message_count > 0)
     tally_->published(e, is_publish(e.kind));
+  if (e.kind == entry_kind::prepared && // a marker, or a batch that no part takes
+      leader_.state().groups().transactions().rolled_back().contains(e.first_offset))
+    tally_->decided({.rolled_back = {offsets_of(e)}});
   if (const auto* const record = std::get_if<decision_record>(&changes.record))
     tally_->decided(*record);
   if (const auto* const record = std::get_if<group_record>(&changes.record)) {

@@ -147,7 +147,7 @@ void transaction_alarms::look_at_oldest() {
 void transaction_alarms::look_at_doubts() {
   auto count = orphans_;
   for (const auto& [anchor, each] : table().home().all())
-    count += each.is_in_doubt ? 1 : 0;
+    count += each.is_in_doubt && each.outcome == transaction_state::undecided ? 1 : 0;
   if (count > 0)
     in_doubt_.raise("transactions that wait for an operator in " + in_doubt_.subject() + ": " +
                     std::to_string(count) + "; run `waybill transaction list " + scope_.topic +

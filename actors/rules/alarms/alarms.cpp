@@ -196,7 +196,7 @@ constexpr std::array kinds{
     alarm_kind{"transaction-in-doubt",
                "A forced leader or a takeover may have lost the decision about a transaction.",
                "Find it with `waybill transaction list`. Commit it if `waybill trace` shows a part "
-               "as committed, and otherwise roll it back."},
+               "as committed, and otherwise roll it back. Held inputs return either way."},
     alarm_kind{"transaction-expired",
                "Retention will soon roll back undecided messages, or has rolled some back in the "
                "last hour.",

@@ -27,6 +27,8 @@ result<void> storyteller::read_prepared(const struct entry& e, const publish_bod
       story_.transaction_id = to_string(*id);
       prepared.id = message_id(transactions_topic, id->home.number, id->anchor);
     }
+    if (body.producer == kafka_producer)
+      roll_back(e, "it only marks the end of a transaction");
     return {};
   }
   const auto plain = plain_batch(e.body.slice(body.batch));

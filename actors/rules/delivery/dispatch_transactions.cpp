@@ -53,7 +53,7 @@ void dispatch::released(const group& g, gathering& out, offset_range range, cons
                             std::vector<std::uint64_t>{0, size_unknown}),
                         .base = offset};
       fail(g, out, just(offset), ended,
-           {failed_because::nack, "its transaction was rolled back", {}}, now, random);
+           {failed_because::nack, "its transaction did not acknowledge it", {}}, now, random);
     }
 }
 

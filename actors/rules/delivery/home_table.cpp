@@ -83,7 +83,7 @@ void home_table::begin(home_transaction& row, const transaction_step& step, wall
 
 void home_table::decide(home_transaction& row, const transaction_step& step, wall_time now) {
   row.outcome = step.commits ? transaction_state::committed : transaction_state::rolled_back;
-  row.is_in_doubt = false;
+  row.is_in_doubt = row.is_in_doubt && step.commits;
   if (step.producer.id == row.producer.id) // so the parts learn that the old epoch is over
     row.producer = step.producer;
   const auto* const known =
@@ -91,7 +91,7 @@ void home_table::decide(home_transaction& row, const transaction_step& step, wal
   if (known == nullptr || known->last != row.id)
     return;
   auto name = *known;
-  name.outcome = row.outcome;
+  name.outcome = row.is_in_doubt ? transaction_state::unknown : row.outcome;
   name.receipts = step.receipts;
   if (step.producer.id != 0) {
     name.previous = step.cause == decision_cause::client ? name.producer : transaction_producer{};

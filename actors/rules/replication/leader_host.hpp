@@ -102,6 +102,7 @@ struct leader_terms {
   /// broadcast may have started in the topic's other partitions meanwhile.
   milliseconds broadcast_grace{};
   restored_directory restored{};
+  bool writes_markers = false; ///< the end of a Kafka producer's part takes an offset
 };
 
 } // namespace waybill

@@ -2,6 +2,7 @@
 #include "actors/rules/serving/part_handler.hpp"
 
 #include "actors/rules/delivery/transaction_table.hpp"
+#include "storage/model/request_names.hpp"
 
 namespace waybill {
 
@@ -25,6 +26,8 @@ void part_handler::handle(const transaction_request& request, const reply& answe
     end({.id = request.id,
          .producer = request.producer,
          .commits = request.commits,
+         .cause =
+             request.what == kind::force_part ? decision_cause::manual : decision_cause::client,
          .after = request.votes},
         answer);
 }
@@ -113,14 +116,17 @@ void part_handler::end(transaction_step step, const reply& answer) {
     if (part != nullptr) {
       for (const auto& each : part->ranges)
         (step.commits ? record.committed : record.rolled_back).push_back(each.messages);
-      if (step.commits)
+      // An operator cannot know that every output is stored, so the inputs have to return.
+      if (step.commits && step.cause != decision_cause::manual)
         append_holds(*part, step);
+      append_marker(*part);
     }
     context_.append(entry_kind::decision, record,
                     [this, id = step.id, answer](const result<applied_entry>& outcome) {
                       ending_.erase(id);
-                      answer(outcome ? result<transaction_response>{transaction_response{id}}
-                                     : outcome.error());
+                      const transaction_response ended{.id = id,
+                                                       .index = context_.lead().state().at().index};
+                      answer(outcome ? result<transaction_response>{ended} : outcome.error());
                     });
   });
 }
@@ -140,6 +146,17 @@ void part_handler::append_holds(const transaction_part& part, const transaction_
     context_.append(entry_kind::delivery, acks);
   for (const auto& each : part.positions)
     offsets_.commit_held(each, part.user);
+}
+
+/// A prepared batch that belongs to no part is rolled back as it is applied, which leaves a gap.
+void part_handler::append_marker(const transaction_part& part) {
+  if (!context_.lead().terms().writes_markers || part.producer.id == 0 || part.ranges.empty() ||
+      context_.closed())
+    return;
+  const auto batch = batch_of_messages({message_view{{}, {}, "transaction marker"}}, {});
+  lengths_.admit_marker();
+  context_.lead().append(entry_kind::prepared, 1,
+                         encode_publish_body({std::string{kafka_producer}, {}, {}, {}, batch}));
 }
 
 void part_handler::end_orphan(const transaction_id& id, transaction_state outcome) {
@@ -192,6 +209,8 @@ void part_handler::take_outcome(const transaction_id& id, const transaction_resp
   if (part == nullptr || told.state == transaction_state::undecided || ending_.contains(id))
     return;
   transaction_step step{.id = id, .commits = told.state == transaction_state::committed};
+  if (step.commits) // a part outlasts a commit only if an operator has forced something
+    step.cause = decision_cause::manual;
   if (told.state != transaction_state::unknown) {
     step.after = {{id.home, told.index}};
   } else if (part->sealed != log_index{} && !part->ranges.empty()) {

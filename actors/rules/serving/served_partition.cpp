@@ -11,10 +11,9 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
                                       [this] { turn(); }},
       context_{leader_, bounds, with.node, [this] { turn(); }},
       retention_{context_, retention}, history_{context_}, groups_{context_, with.messages},
-      consumers_{context_, groups_, {with.clients, with.messages}}, parts_{context_, offsets_,
-                                                                           with.peers},
-      home_{context_, with.peers}, producers_{context_, retention_, consumers_, parts_,
-                                              with.clients},
+      consumers_{context_, groups_, {with.clients, with.messages}},
+      parts_{context_, offsets_, consumers_.lengths(), with.peers}, home_{context_, with.peers},
+      producers_{context_, retention_, consumers_, parts_, with.clients},
       letters_{context_, with.messages, consumers_.lengths()},
       transfers_{context_, letters_, with.transfers}, trash_{context_, groups_,
                                                              consumers_.lengths(), with.messages} {
@@ -51,7 +50,7 @@ void served_partition::transact(const transaction_request& request, const moment
   else if (request.what == kind::decide)
     keys_.decide(request, answer);
   else if (request.what == kind::outcome)
-    home_.tell_outcome(request.id, answer);
+    home_.answer_check_back(request.id, answer);
   else
     names_.handle(request, answer);
 }

@@ -108,8 +108,8 @@ void transaction_home::ends(const failure& /*told*/) {
 // ---- Beginning and deciding ---------------------------------------------------------------------
 
 void transaction_home::append(decision_record record, on_commit then) {
-  for (const auto& id : std::exchange(finished_, {}))
-    record.steps.push_back({transaction_action::finish, id});
+  for (auto& step : std::exchange(finished_, {}))
+    record.steps.push_back(std::move(step));
   context_.append(entry_kind::decision, record, std::move(then));
 }
 
@@ -189,6 +189,13 @@ void transaction_home::tell_outcome(const transaction_id& id, const reply& answe
     answer(found);
 }
 
+void transaction_home::answer_check_back(const transaction_id& id, const reply& answer) const {
+  if (const auto* const row = table().find(id);
+      row != nullptr && row->outcome == transaction_state::committed)
+    return answer(transaction_response{.id = id, .state = transaction_state::undecided});
+  tell_outcome(id, answer);
+}
+
 void transaction_home::answer_as_leader(result<transaction_response> outcome,
                                         const reply& answer) const {
   context_.confirm_leadership([outcome = std::move(outcome), answer](const result<void>& leads) {
@@ -229,7 +236,8 @@ void transaction_home::send_ends(const transaction_id& id) {
   auto& own = running_.at(id);
   if (own.unsent.empty() && own.calls == 0)
     return finish(id);
-  const transaction_request request{.what = transaction_request::kind::end_part,
+  using kind = transaction_request::kind;
+  const transaction_request request{.what = row.is_in_doubt ? kind::force_part : kind::end_part,
                                     .id = id,
                                     .commits = row.outcome == transaction_state::committed,
                                     .votes = {{id.home, context_.lead().state().at().index}},
@@ -255,14 +263,16 @@ void transaction_home::take_end(const transaction_id& id, partition_id from,
       own.retry_delay = end_retries.after(own.retry_delay);
     own.retry_at = context_.time().steady + own.retry_delay;
     own.unsent.insert(from);
+  } else {
+    own.ends.push_back({from, answer->index});
   }
   if (own.unsent.empty() && own.calls == 0)
     finish(id);
 }
 
 void transaction_home::finish(const transaction_id& id) {
-  finished_.push_back(id);
   const auto own = running_.extract(id);
+  finished_.push_back({.action = transaction_action::finish, .id = id, .after = own.mapped().ends});
   for (const auto& [deadline, then] : own.mapped().waiters)
     then();
 }

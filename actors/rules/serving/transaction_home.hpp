@@ -29,6 +29,8 @@ public:
   /// Against the client's will, so a name also gets a new epoch. @pre as `decide`
   void roll_back(const transaction_id& id, decision_cause cause, const reply& answer);
   void tell_outcome(const transaction_id& id, const reply& answer) const;
+  /// Reports a commit only once all listed parts have ended, since the home ends those itself.
+  void answer_check_back(const transaction_id& id, const reply& answer) const;
   void append(decision_record record, on_commit then);
 
   /// Whether some part may not have ended yet.
@@ -53,6 +55,7 @@ private:
   struct running {
     milliseconds deadline = milliseconds::max(); ///< of its decision
     std::set<partition_id> unsent{};             ///< have to be told the outcome
+    std::vector<named_entry> ends{};             ///< of the others
     std::size_t calls = 0;
     milliseconds retry_at{}, retry_delay{};
     std::deque<std::pair<milliseconds, std::function<void()>>> waiters{}; ///< with their deadlines
@@ -76,7 +79,7 @@ private:
   peer_host& peers_;
   bool is_home_ = false, is_resetting_ = false;
   std::map<transaction_id, running> running_;
-  std::vector<transaction_id> finished_; ///< the next entry says so
+  std::vector<transaction_step> finished_; ///< for the next entry
   std::size_t beginning_ = 0;
   milliseconds looks_at_{};
 };

@@ -49,6 +49,9 @@ std::optional<failure> transaction_keys::objection_to(const transaction_request&
   if (asked.number == last.number && asked.digest != last.digest)
     return failure{ec::number_reused,
                    "the key was used for a transaction with other contents: use a new key"};
+  if (asked.number == last.number && known->last && known->outcome == transaction_state::unknown)
+    return failure{ec::in_doubt, "an operator has committed what was stored of transaction " +
+                                     to_string(*known->last) + ", and its inputs have returned"};
   const auto* const row = known->last ? home_.table().find(*known->last) : nullptr;
   if (row == nullptr || row->outcome != transaction_state::undecided)
     return std::nullopt;
@@ -104,10 +107,10 @@ void transaction_keys::decide(const transaction_request& request,
       answer(outcome);
   };
   const auto* const row = home_.table().find(request.id);
+  if (row != nullptr && request.commits && row->is_in_doubt)
+    return answer(left_to_operator(row->id));
   if (row == nullptr || row->outcome != transaction_state::undecided)
     return home_.tell_outcome(request.id, decided);
-  if (request.commits && row->is_in_doubt)
-    return answer(left_to_operator(row->id));
   transaction_step step{.id = request.id,
                         .commits = request.commits && has_all_votes(*row, request.votes)};
   if (step.commits) {

@@ -46,7 +46,8 @@ struct transaction_request {
     open_part,
     hold_position, ///< @errors also `fenced`: a later member or position has come first
     seal_part,     ///< answers the index of the seal
-    end_part       ///< `votes` names the decision
+    end_part,      ///< `votes` names the decision. Answers an index that has the end
+    force_part     ///< likewise, for an operator's commit: the holds are released
   };
   kind what = kind::outcome;
   transaction_id id{};

@@ -20,7 +20,8 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
   const auto body = decode_publish_body(e.body.view());
   if (!body)
     return std::nullopt;
-  if (body->producer == anchor_producer)
+  const bool is_prepared = e.kind == entry_kind::prepared;
+  if (is_prepared && (body->producer == anchor_producer || body->producer == kafka_producer))
     return std::string{};
   const auto batch = plain_batch(batch_with_room(body->batch));
   if (!batch)
@@ -30,7 +31,6 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
   if (!messages || !times)
     return std::nullopt;
   auto names = transactions_of(batch->view());
-  const bool is_prepared = e.kind == entry_kind::prepared;
   if (is_prepared && is_part_producer(body->producer))
     names = std::vector(messages->size(),
                         transaction_name{std::string{transactions_topic}, body->producer});

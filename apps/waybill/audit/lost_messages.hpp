@@ -10,7 +10,7 @@
 namespace waybill::cli {
 
 /// The messages of a producer's entry as lines for `waybill import`. None: its batch is damaged.
-/// The line of a prepared message names its transaction. An anchor has no line.
+/// The line of a prepared message names its transaction. Anchors and markers have no line.
 [[nodiscard]] std::optional<std::string> import_lines(const std::string& topic, const entry& e);
 
 struct written_messages {

@@ -13,6 +13,7 @@ from clients import Channel, amqp_node, bodies_of, confirming, connect, next_mes
 from support.checks import must, say, until
 from support.cluster import Cluster, work_folder
 from support.programs import Node, parse_bin
+from support.zookeeper import ZOOKEEPER
 
 ONE_ONLY = {"x-max-length": 1, "x-overflow": "reject-publish"}
 
@@ -121,9 +122,30 @@ def two_nodes_commit_at_the_limit_of_topics(cluster: Cluster) -> None:
     must("the homes have two replicas", len(cluster.partitions()["waybill.transactions", 0]["replicas"]) == 2)
 
 
+def an_unknown_outcome_closes_the_connection(cluster: Cluster) -> None:
+    cluster.call("topic", "create", "unconfirmed", "--partitions=1")
+    cluster.await_in_sync()
+    leader = cluster.leader("unconfirmed")
+    channel = transactional(connect(cluster.nodes[leader].amqp))
+
+    def commit() -> None:
+        channel.basic_publish("waybill.topics", "unconfirmed", b"")
+        channel.tx_commit()
+
+    commit()
+    cluster.kill(*(name for name in cluster.nodes if name != leader), ZOOKEEPER)  # so that the leader still appends
+    try:
+        commit()
+        must("the commit is not confirmed", False)
+    except pika.exceptions.ConnectionClosedByBroker as closed:
+        must("the reply says `unknown`", closed.reply_code == 320 and "unknown" in closed.reply_text, closed)
+
+
 if __name__ == "__main__":
     with work_folder() as work, Cluster(parse_bin(__doc__), work, 2, "--partitions.topics-max=1") as pair:
         two_nodes_commit_at_the_limit_of_topics(pair)
+    with work_folder() as work, Cluster(parse_bin(__doc__), work, 3, "--amqp.confirm-timeout=5s") as three:
+        an_unknown_outcome_closes_the_connection(three)
     with work_folder() as work, amqp_node(parse_bin(__doc__), work) as started:
         for case in (a_full_queue_rolls_everything_back, a_commit_is_visible_in_every_queue_when_it_is_answered,
                      no_input_is_acknowledged_if_a_queue_has_no_room, kills_neither_lose_nor_repeat_a_message):
