@@ -102,8 +102,8 @@ def execute(run: Run, source: Path, cluster: Cluster, logs: Path) -> dict[str, t
     log, began = logs / f"{names_of(run)[0]}.log", time.monotonic()
     with open(log, "wb") as output:
         subprocess.run(["timeout", "-sKILL", str(TIMEOUT), source / "build" / "tests" / "test-runner", "-L", "-V", KAFKA_VERSION,
-                        "-s", run.scenario if run.scenario == "noautocreate" else "default"], cwd=source / "tests", env=environment,
-                       stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+                        "-s", run.scenario if run.scenario == "noautocreate" else "default"], cwd=source / "tests",
+                       env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output)
     text = log.read_text(errors="replace")
     results = {}
     for test, name in zip(run.tests, names_of(run)):
