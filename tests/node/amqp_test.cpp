@@ -101,7 +101,7 @@ TEST_CASE("a full disk blocks a publisher, which is told so and loses nothing") 
   peer.open().declare_queue("jobs");
   peer.select_confirms();
   *free = 900u << 20;
-  house.expect_alarm("disk-full");
+  house.expect_alarm("ALARM disk-full");
   peer.publish("jobs", "an order");
   CHECK(peer.next().what == amqp::id::connection_blocked);
   *free = 1ull << 40;

@@ -27,6 +27,9 @@ def everything_comes_back(s: Scene) -> None:
     s.cli.call("group", "set", "retried", "billing", "--delay", "1ms")
     s.cli.call("publish", "retried", lines=["fails once"])
     s.cli.try_call("consume", "retried", "--group", "billing", "--max", "1", "--exec", "false")
+    # The next attempt may have been started, which only a new leader counts as failed. So the source gets one too.
+    s.node.stop()
+    s.node.start()
     s.cli.call("backup", "run", s.work / "archive")
     s.cli.call("restore", s.work / "archive", "--into", s.work / "whole")
     s.refused("is not empty", "restore", s.work / "archive", "--into", s.work / "whole")
