@@ -68,7 +68,7 @@ std::optional<failure> transaction_home::refusal() const {
   if (!is_home_)
     return failure{ec::bad_argument, lead.subject() + " does not decide transactions"};
   if (is_resetting_ || due_reset())
-    return failure{ec::overloaded, lead.subject() + " is starting; try again"};
+    return failure{ec::partition_offline, lead.subject() + " is starting; try again"};
   return std::nullopt;
 }
 
