@@ -20,8 +20,8 @@ def main() -> None:
         answer = first.ask("POST", LINK, body=body)
         same("the first transaction needs ZooKeeper", (answer.status // 100, answer.json()["outcome"]), (5, "rolled-back"))
         cluster.start()
-        until("it commits then", lambda: first.ask("POST", LINK, body=body, headers=key).status == 200)
-        original = first.call("POST", LINK, body=body, headers=key)
+        original = until("it commits then",
+                         lambda: (got := first.ask("POST", LINK, body=body, headers=key)).status == 200 and got.json())
         cluster.kill("2", "3")
         answer = first.ask("POST", LINK, body=body, headers=unheard)
         same("without a majority", (answer.status, answer.json()["outcome"]), (202, "unknown"))
