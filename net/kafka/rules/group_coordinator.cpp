@@ -33,8 +33,10 @@ error group_coordinator::identify(const member_identity& who) const {
   if (found != state_.members.end() &&
       (who.instance.empty() || who.instance == found->second.instance))
     return error::none;
-  return id_of_instance(who.instance).empty() ? error::unknown_member_id
-                                              : error::fenced_instance_id;
+  // librdkafka forgets its id when its session times out, yet heartbeats until the next poll.
+  // Fencing is fatal to it.
+  return who.id.empty() || id_of_instance(who.instance).empty() ? error::unknown_member_id
+                                                                : error::fenced_instance_id;
 }
 
 error group_coordinator::hear(const member_identity& from, milliseconds now) {
@@ -279,9 +281,12 @@ error group_coordinator::admit_commit(const member_identity& from, milliseconds 
   return state_.phase == group_phase::completing ? error::rebalance_in_progress : error::none;
 }
 
-/// Older producers name no member, and rely on their transactional ids for fencing.
+/// Older producers name no member, and rely on their transactional ids for fencing. An
+/// instance alone is a member that has lost its place, unless the partitions are assigned by hand.
 error group_coordinator::admit_hold(const member_identity& from, milliseconds now) {
-  return from.generation < 0 && from.id.empty() ? error::none : hear(from, now);
+  if (from.generation < 0 && from.id.empty() && (from.instance.empty() || state_.members.empty()))
+    return error::none;
+  return hear(from, now);
 }
 
 error group_coordinator::leave(member_identity who, milliseconds now) {

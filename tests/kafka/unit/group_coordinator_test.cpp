@@ -143,6 +143,24 @@ TEST_CASE_METHOD(test_group, "A static leader restarts without a rebalance, and 
   CHECK(heartbeat(b) == error::rebalance_in_progress);
 }
 
+TEST_CASE_METHOD(test_group, "A static member that has forgotten its id is told to join again") {
+  a.who.instance = "one";
+  form();
+  a.who.id.clear();
+  CHECK(heartbeat(a) == error::unknown_member_id);
+  CHECK(rules.admit_commit(a.who, now) == error::unknown_member_id);
+  CHECK(rules.admit_hold(a.who, now) == error::unknown_member_id);
+  CHECK(join(a) == error::none);
+}
+
+TEST_CASE_METHOD(test_group, "An instance that is no member holds no position beside members") {
+  const member_identity former{.instance = "one"};
+  CHECK(rules.admit_hold(former, now) == error::none);
+  form();
+  CHECK(rules.admit_hold(former, now) == error::unknown_member_id);
+  CHECK(rules.admit_hold({}, now) == error::none);
+}
+
 TEST_CASE_METHOD(test_group, "A refused join does not disturb the group") {
   a.protocols = {{"sticky", ""}, {"range", ""}};
   form();
