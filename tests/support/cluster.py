@@ -216,7 +216,8 @@ def work_folder() -> Iterator[Path]:
     with tempfile.TemporaryDirectory(prefix="waybill-test-") as folder:
         try:
             yield Path(folder)
-        except BaseException:
+        except BaseException as cause:
+            print(f"failed: {cause!r}", file=sys.stderr)  # also before the logs, since long output gets truncated
             for log in sorted(Path(folder).glob("*.log")):
                 print(f"--- {log.name}\n{log.read_text(errors='replace')[-2500:]}", file=sys.stderr)
             raise
