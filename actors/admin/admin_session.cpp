@@ -39,7 +39,11 @@ admin_session(admin_actor::stateful_pointer<admin_session_state> self, admin_ses
       [&state](atom::changed, call_id call, std::uint32_t part) {
         state.fetches->wake(call, part);
       },
-      [&state](atom::tick) { state.fetches->tick(); },
+      [&state](atom::tick) {
+        state.fetches->tick();
+        for (const auto& each : std::exchange(state.retries, {}))
+          each();
+      },
   };
 }
 

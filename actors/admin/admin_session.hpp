@@ -11,7 +11,7 @@ using admin_actor = caf::typed_actor<
     caf::reacts_to<atom::admin, call_id, admin_request_ptr>, caf::reacts_to<atom::vanished>,
     // From a released program, whose `admin_call` is refused.
     caf::reacts_to<atom::admin, call_id>,
-    // That part of a fetch has news; a fetch has waited long enough.
+    // That part of a fetch has news; a fetch or a retry has waited long enough.
     caf::reacts_to<atom::changed, call_id, std::uint32_t>, caf::reacts_to<atom::tick>>;
 
 struct admin_session_args {

@@ -3,6 +3,7 @@
 
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/replication/offline_reason.hpp"
+#include "actors/topic_leaders.hpp"
 
 namespace waybill {
 
@@ -10,62 +11,96 @@ namespace {
 
 using view_handler = std::function<void(partition_view)>;
 
-void name_awaited_nodes(const admin_exchange& exchange, const partition_view& view,
-                        const view_handler& then) {
-  when_answered<node_list>(
-      exchange.request(exchange.session().partitions(), atom::nodes_v),
-      [view, then](const result<node_list>& all) {
-        if (!all)
-          return then(view);
-        offline_replicas nodes{view.in_sync, view.replicas, view.min_in_sync, {}};
-        for (const auto& each : *all)
-          if (each.reachable)
-            nodes.reachable.insert(each.name);
-        auto named = view;
-        named.detail = with_awaited_nodes(view.detail, nodes);
-        then(std::move(named));
-      });
-}
+/// One partition's description, until it is known.
+class partition_inquiry : public std::enable_shared_from_this<partition_inquiry> {
+public:
+  partition_inquiry(admin_exchange exchange, const topic_view& topic, std::uint32_t number,
+                    view_handler then)
+      : exchange_{std::move(exchange)}, topic_{topic.name}, id_{topic.id, number},
+        then_{std::move(then)}, deadline_{now() + session().short_timeout()} {}
 
-void describe_by_record(const admin_exchange& exchange, partition_id id, const partition_view& view,
-                        const view_handler& then) {
-  if (!exchange.node().cluster.is_clustered || !exchange.node().coordinator_up)
-    return then(view);
-  const auto coordinator =
-      find_role<coordinator_actor>(exchange.session().self->system(), role::coordinator);
-  when_answered<versioned_record>(exchange.request(coordinator, atom::get_v, partition_key(id)),
-                                  [exchange, view, then](const result<versioned_record>& found) {
-                                    if (!found)
-                                      return then(view);
-                                    auto known = view;
-                                    if (const auto record = parse_partition_record(found->value))
-                                      add_record(known, *record);
-                                    name_awaited_nodes(exchange, known, then);
-                                  });
-}
+  void ask_leader(const topic_view& topic) {
+    const auto& partition = topic.partitions[id_.number];
+    offline_ = {};
+    offline_.number = id_.number;
+    offline_.state = "offline";
+    offline_.detail = partition.why.detail;
+    offline_.min_in_sync = topic.min_in_sync;
+    if (!partition.leader) {
+      const auto& lost_at = partition.leader_lost_at;
+      deadline_ = std::min(deadline_, lost_at && !partition.out_of_service
+                                          ? *lost_at + session().short_timeout()
+                                          : now());
+      return read_record();
+    }
+    when_answered<partition_view>(
+        session().self->request(partition.leader, session().short_timeout(), atom::describe_v),
+        [self = shared_from_this()](const result<partition_view>& found) {
+          if (found)
+            return self->then_(*found);
+          self->offline_.detail = found.error().detail;
+          self->read_record();
+        });
+  }
 
-void describe_partition(const admin_exchange& exchange, const topic_view& topic,
-                        std::uint32_t number, const view_handler& then) {
-  const auto& partition = topic.partitions[number];
-  partition_view offline;
-  offline.number = number;
-  offline.state = "offline";
-  offline.detail = partition.why.detail;
-  offline.min_in_sync = topic.min_in_sync;
-  const partition_id id{topic.id, number};
-  if (!partition.leader)
-    return describe_by_record(exchange, id, offline, then);
-  auto& session = exchange.session();
-  when_answered<partition_view>(
-      session.self->request(partition.leader, session.short_timeout(), atom::describe_v),
-      [exchange, id, offline, then](const result<partition_view>& found) {
-        if (found)
-          return then(*found);
-        auto silent = offline;
-        silent.detail = found.error().detail;
-        describe_by_record(exchange, id, silent, then);
-      });
-}
+private:
+  [[nodiscard]] admin_context& session() const { return exchange_.session(); }
+  [[nodiscard]] milliseconds now() const { return now_of(*session().self).steady; }
+
+  void read_record() {
+    if (!exchange_.node().cluster.is_clustered || !exchange_.node().coordinator_up)
+      return then_(offline_);
+    const auto coordinator =
+        find_role<coordinator_actor>(session().self->system(), role::coordinator);
+    when_answered<versioned_record>(
+        exchange_.request(coordinator, atom::get_v, partition_key(id_)),
+        [self = shared_from_this()](const result<versioned_record>& found) {
+          self->take_record(found);
+        });
+  }
+
+  void take_record(const result<versioned_record>& found) {
+    if (!found)
+      return then_(offline_);
+    if (const auto record = parse_partition_record(found->value))
+      add_record(offline_, *record);
+    when_answered<node_list>(
+        exchange_.request(session().partitions(), atom::nodes_v),
+        [self = shared_from_this()](const result<node_list>& all) { self->take_nodes(all); });
+  }
+
+  void take_nodes(const result<node_list>& all) {
+    if (!all)
+      return then_(offline_);
+    offline_replicas nodes{offline_.in_sync, offline_.replicas, offline_.min_in_sync, {}};
+    for (const auto& each : *all)
+      if (each.reachable)
+        nodes.reachable.insert(each.name);
+    offline_.detail = with_awaited_nodes(offline_.detail, nodes);
+    const auto is_reachable = [&nodes](const auto& each) { return nodes.reachable.contains(each); };
+    if (now() >= deadline_ || offline_.in_sync.empty() ||
+        !std::ranges::all_of(offline_.in_sync, is_reachable))
+      return then_(offline_);
+    session().retry_soon([self = shared_from_this()] { self->look_up(); });
+  }
+
+  void look_up() {
+    look_up_topic(session().self, session().args.node, topic_,
+                  [self = shared_from_this()](const topic_ptr& found, const failure* /*why*/) {
+                    if (found && found->id == self->id_.topic)
+                      self->ask_leader(*found);
+                    else
+                      self->then_(self->offline_);
+                  });
+  }
+
+  admin_exchange exchange_;
+  std::string topic_;
+  partition_id id_;
+  view_handler then_;
+  milliseconds deadline_; ///< for the next leader
+  partition_view offline_;
+};
 
 } // namespace
 
@@ -97,9 +132,10 @@ void describe_topics(const admin_exchange& exchange, std::span<const topic_view*
                          topic->kafka, topic->deletion ? topic->deletion->name : std::string{}});
     work->left += topic->partitions.size();
     for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
-      describe_partition(exchange, *topic, number, [work, at, number](partition_view found) {
-        work->add(at, number, std::move(found));
-      });
+      std::make_shared<partition_inquiry>(
+          exchange, *topic, number,
+          [work, at, number](partition_view found) { work->add(at, number, std::move(found)); })
+          ->ask_leader(*topic);
   }
   work->count_one();
 }

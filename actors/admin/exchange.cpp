@@ -26,6 +26,13 @@ void admin_context::leader_down(const caf::actor_addr& which) {
   });
 }
 
+void admin_context::retry_soon(std::function<void()> step) {
+  constexpr milliseconds pause{50};
+  if (retries.empty())
+    self->delayed_send(self, pause, atom::tick_v);
+  retries.push_back(std::move(step));
+}
+
 /// A monitor would keep the session's memory as long as its leader lives.
 void admin_context::quit() {
   for (const auto& each : watched)

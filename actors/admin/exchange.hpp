@@ -24,6 +24,7 @@ struct admin_context {
   fetch_calls* fetches = nullptr;
   std::map<call_id, caf::actor_addr> awaited{}; ///< calls that fail when their leader ends
   std::set<caf::actor_addr> watched{};
+  std::vector<std::function<void()>> retries{}; ///< they run at the next tick
 
   [[nodiscard]] milliseconds timeout() const { return args.node->bounds.storage.request_timeout; }
   /// A change of a topic or the cluster takes several requests to the coordinator.
@@ -38,6 +39,7 @@ struct admin_context {
   /// Fails the call as soon as the leader ends. One whose node is gone never responds.
   void watch(call_id call, const partition_leader_actor& leader);
   void leader_down(const caf::actor_addr& which);
+  void retry_soon(std::function<void()> step);
   void quit();
 };
 

@@ -36,6 +36,8 @@ struct topic_view {
     std::string node{};    ///< the leader's
     std::string clients{}; ///< HOST:PORT: where that node has clients connect; empty: not known
     epoch leading{};       ///< of the leader
+    /// By the steady clock. None: it has a leader, or this node has never known one.
+    std::optional<milliseconds> leader_lost_at{};
   };
   std::vector<place> partitions;
   kafka_topic_options kafka{};

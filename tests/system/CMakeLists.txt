@@ -124,3 +124,7 @@ waybill_program_test(takeover
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld
   LABELS system)
+waybill_program_test(moving_leaders
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/moving_leaders_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill waybilld waybill-machine-faults
+  LABELS system)

@@ -247,7 +247,10 @@ topic_view::place own_copy::place() const {
             all_.peers.clients_of(led->node),
             led->leading};
   if (is_out_of_service_ || !all_.peers.is_cut_off())
-    return {partition_leader_actor{}, why_, is_out_of_service_};
+    return {.leader = {},
+            .why = why_,
+            .out_of_service = is_out_of_service_,
+            .leader_lost_at = has_had_leader_ ? leaderless_since_ : std::nullopt};
   return {partition_leader_actor{},
           {ec::unreachable, "node " + scope_.node->node +
                                 " cannot reach most nodes of its cluster; try another node"}};
@@ -255,7 +258,7 @@ topic_view::place own_copy::place() const {
 
 void own_copy::has_leader(const std::string& node) {
   count();
-  has_begun_ = true;
+  has_begun_ = has_had_leader_ = true;
   is_out_of_service_ = false;
   why_ = {ec::none, {}};
   leaderless_since_.reset();

@@ -109,6 +109,7 @@ private:
   bool has_begun_ = false, is_out_of_service_ = false;
   failure why_{ec::partition_offline, "it has no leader yet"};
   std::optional<milliseconds> leaderless_since_;
+  bool has_had_leader_ = false;
   milliseconds asks_replicas_at_{};
   std::string given_up_because_; ///< empty: not given up since the last leader
   std::optional<standing_alarm> offline_;
