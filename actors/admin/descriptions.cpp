@@ -31,7 +31,7 @@ public:
       deadline_ = std::min(deadline_, lost_at && !partition.out_of_service
                                           ? *lost_at + session().short_timeout()
                                           : now());
-      return read_record();
+      return lack_leader();
     }
     when_answered<partition_view>(
         session().self->request(partition.leader, session().short_timeout(), atom::describe_v),
@@ -39,7 +39,7 @@ public:
           if (found)
             return self->then_(*found);
           self->offline_.detail = found.error().detail;
-          self->read_record();
+          self->lack_leader();
         });
   }
 
@@ -47,7 +47,9 @@ private:
   [[nodiscard]] admin_context& session() const { return exchange_.session(); }
   [[nodiscard]] milliseconds now() const { return now_of(*session().self).steady; }
 
-  void read_record() {
+  void lack_leader() {
+    if (is_waiting_ && now() < deadline_) // further reads of the record would slow the election
+      return wait();
     if (!exchange_.node().cluster.is_clustered || !exchange_.node().coordinator_up)
       return then_(offline_);
     const auto coordinator =
@@ -81,6 +83,11 @@ private:
     if (now() >= deadline_ || offline_.in_sync.empty() ||
         !std::ranges::all_of(offline_.in_sync, is_reachable))
       return then_(offline_);
+    wait();
+  }
+
+  void wait() {
+    is_waiting_ = true;
     session().retry_soon([self = shared_from_this()] { self->look_up(); });
   }
 
@@ -99,6 +106,7 @@ private:
   partition_id id_;
   view_handler then_;
   milliseconds deadline_; ///< for the next leader
+  bool is_waiting_ = false;
   partition_view offline_;
 };
 

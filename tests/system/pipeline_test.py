@@ -9,6 +9,7 @@ import contextlib
 import json
 import random
 import signal
+import subprocess
 import sys
 import time
 from collections import Counter
@@ -31,8 +32,19 @@ TRANSACTIONS_A_FAULT = 15  # of each stage, at least
 Contents = dict[str, list[Any]]  # the committed messages of each topic
 
 
+def listed(waybill: CommandLine, *words: str) -> list[Any]:
+    """Leaders return to a restarted node at any time, and on a busy machine that can outlast a command's wait."""
+    def attempt() -> subprocess.CompletedProcess[str] | None:
+        done = subprocess.run([waybill.program, *words, "--json"], env=waybill.environment, capture_output=True, text=True)
+        return None if done.returncode != 0 and "partition_offline" in done.stdout + done.stderr else done
+
+    done = until(f"{words} finds all leaders", attempt)
+    must(f"{words} succeeds", done.returncode == 0, done.stderr)
+    return [json.loads(line) for line in done.stdout.splitlines()]
+
+
 def visible(waybill: CommandLine, topic: str) -> list[Any]:
-    return [each for each in waybill.objects("browse", topic, "--from", "earliest") if "transaction" not in each]
+    return [each for each in listed(waybill, "browse", topic, "--from", "earliest") if "transaction" not in each]
 
 
 def must_match(what: str, found: Iterable[object], expected: Iterable[object]) -> None:
@@ -44,7 +56,7 @@ def is_decided(waybill: CommandLine) -> bool:
     status, books = waybill.audit()
     groups = [group for each in books.values() for group in each["groups"]]
     return status == 0 and not any(each["held"] for each in groups) and not any(
-        waybill.objects("transaction", "list", topic) for topic in [*TOPICS, "waybill.transactions"])
+        listed(waybill, "transaction", "list", topic) for topic in [*TOPICS, "waybill.transactions"])
 
 
 def check_atomicity(waybill: CommandLine) -> Contents:
