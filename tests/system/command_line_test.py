@@ -333,6 +333,7 @@ def times(cli):
     cli.call("topic", "create", "reminders")
     cli.call("group", "set", "reminders", "mail")
     span = 1.5
+    cli.call("publish", "reminders", "--deliver-at", "1d", lines=["tomorrow"])
     cli.call("publish", "reminders", "--deliver-at", f"{span}s", lines=["later"])
     cli.call("publish", "reminders", "--expires", "300ms", lines=["too late"])
     status, told = cli.try_call("publish", "reminders", "--deliver-at", "2d", "--expires", "1h")
@@ -345,7 +346,8 @@ def times(cli):
          letters)
     found = [json.loads(line) for line in cli.call(
         "consume", "reminders", "--group", "mail", "--max", "2", "--format", "json").splitlines()]
-    must("the others come", [m["body"] for m in found] == ["at once", "later"], found)
+    found.sort(key=lambda m: m["body"])  # on a busy machine both are due before the consumer starts
+    must("those that are due come, past the one that is not", [m["body"] for m in found] == ["at once", "later"], found)
     now, published = (datetime.datetime.now(datetime.timezone.utc),
                       datetime.datetime.fromisoformat(found[1]["published"].replace("Z", "+00:00")))
     must("the one with a delay not before its time", (now - published).total_seconds() >= span,
