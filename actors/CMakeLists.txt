@@ -48,6 +48,8 @@ add_library(waybill_rules STATIC
   rules/replication/upgrade.cpp rules/replication/deleted_topics.cpp
   rules/delivery/dispatch_suspects.cpp rules/delivery/dispatch_applied.cpp rules/delivery/dispatch_transactions.cpp
   rules/delivery/groups_transactions.cpp rules/delivery/home_table.cpp rules/delivery/part_table.cpp
+  rules/delivery/compaction_check.cpp rules/delivery/compaction_pass.cpp rules/delivery/groups_compaction.cpp
+  rules/serving/compaction_handler.cpp rules/serving/growth_handler.cpp
   rules/serving/part_handler.cpp rules/serving/transaction_home.cpp rules/serving/transaction_keys.cpp
   rules/serving/transaction_names.cpp rules/serving/consumer_leases.cpp
   rules/replication/offline_reason.cpp)
@@ -127,7 +129,8 @@ add_library(waybill_actors STATIC
   partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp
   session/user_id_check.cpp session/producer_checks.cpp
   session/kafka_intake.cpp partition_loads.cpp
-  node/record_reader.cpp partition/leading/fetch_host.cpp)
+  node/record_reader.cpp partition/leading/fetch_host.cpp
+  node/offset_log.cpp partition/leading/layout_host.cpp partition/supervising/topic_growth.cpp)
 target_link_libraries(waybill_actors PUBLIC waybill_records waybill_figures waybill_shipping waybill_model CAF::core
                       PRIVATE waybill_amqp_records waybill_kafka_records waybill_tls zookeeper::zookeeper_mt)
 
@@ -142,6 +145,7 @@ waybill_units(waybill_rules
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
   COLD control "/trash_(eviction|reader)[.]|/access/(logins|users)"
   HOT grants "/access/"
+  HOT layout "/(compaction_[a-z]+|groups_compaction|growth_handler)[.]"
   HOT transactions "/(home_table|part_(handler|table)|transaction_(home|keys|names))[.]"
   HOT delivery "/(delivery|filter)/"
   HOT replication "/transaction_handler[.]"

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/extension_board.hpp"
+#include "actors/grown_topics.hpp"
 #include "actors/messages.hpp"
 #include "actors/partition_bell.hpp"
 #include "actors/rules/cluster_version.hpp"
@@ -59,10 +60,12 @@ struct node_context {
   const process_id process;
   const wall_time started =
       std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now());
-  bool development = false;             ///< a single node without a coordinator
-  cluster_terms cluster;                ///< set before the actors start
-  node_label label;                     ///< likewise
-  std::atomic<std::size_t> carriers{0}; ///< that are bringing a checkpoint to a replica
+  bool development = false;               ///< a single node without a coordinator
+  cluster_terms cluster;                  ///< set before the actors start
+  node_label label;                       ///< likewise
+  std::atomic<std::size_t> carriers{0};   ///< that are bringing a checkpoint to a replica
+  std::atomic<bool> is_compacting{false}; ///< one partition at a time has a map of its keys
+  grown_topics grown;
   /// Leaders that hand their partition over to the node that should have it.
   std::atomic<std::size_t> handing_over{0};
   /// Whether the coordinator has a session for this process; kept by the partition supervisor.
@@ -108,9 +111,10 @@ using context_ptr = std::shared_ptr<node_context>;
 namespace role {
 inline constexpr auto storage_writer = caf::atom("writer");
 inline constexpr auto storage_reader = caf::atom("reader");
-inline constexpr auto auditor = caf::atom("auditor");   ///< a second reader, for long walks
-inline constexpr auto onlooker = caf::atom("onlooker"); ///< a third, for people who look around
-inline constexpr auto fetcher = caf::atom("fetcher");   ///< a fourth, for Kafka's consumers
+inline constexpr auto auditor = caf::atom("auditor");     ///< a second reader, for long walks
+inline constexpr auto onlooker = caf::atom("onlooker");   ///< a third, for people who look around
+inline constexpr auto fetcher = caf::atom("fetcher");     ///< a fourth, for Kafka's consumers
+inline constexpr auto compactor = caf::atom("compactor"); ///< a fifth, for compaction
 inline constexpr auto coordinator = caf::atom("coord");
 /// Answers the coordinator's messages for all records but those of partitions. Never restarted.
 inline constexpr auto metadata = caf::atom("metadata");

@@ -57,6 +57,7 @@ constexpr bool is_known(finding::cause x) {
 }
 constexpr bool is_known(browse_wish::start x) { return x <= browse_wish::start::before; }
 constexpr bool is_known(message_outcome x) { return x <= message_outcome::unknown; }
+constexpr bool is_known(compaction_fate x) { return x <= compaction_fate::superseded; }
 constexpr bool is_known(alarm_level x) { return x <= alarm_level::critical; }
 constexpr bool is_known(group_wish::kind x) { return x <= group_wish::kind::reasons; }
 constexpr bool is_known(group_wish::subject x) { return x <= group_wish::subject::consumers; }

@@ -33,11 +33,11 @@
   X(replica_mark, 3)                                                                               \
   X(node_greeting, 4)                                                                              \
   /* publishing */                                                                                 \
-  X(publish_request, 12, 10)                                                                       \
+  X(publish_request, 13, 10, 12)                                                                   \
   X(publish_outcome, 9, 6, 8)                                                                      \
-  X(opened_here, 3)                                                                                \
+  X(opened_here, 4, 3, 3)                                                                          \
   /* consuming */                                                                                  \
-  X(join_request, 13, 6, 10)                                                                       \
+  X(join_request, 14, 6, 10)                                                                       \
   X(join_result, 3, 2, 2)                                                                          \
   X(entry_origin, 3)                                                                               \
   X(chunk, 6)                                                                                      \
@@ -45,7 +45,7 @@
   X(taken_message, 3)                                                                              \
   X(settle_request, 9, 7, 8)                                                                       \
   X(settle_outcome, 4, 3, 3)                                                                       \
-  X(offset_request, 8, 5, 5)                                                                       \
+  X(offset_request, 9, 5, 5)                                                                       \
   X(group_position, 4, 3, 3)                                                                       \
   /* transactions */                                                                               \
   X(transaction_decision, 3)                                                                       \
@@ -61,7 +61,7 @@
   X(listed_part, 2)                                                                                \
   X(request_number, 3)                                                                             \
   X(named_entry, 2)                                                                                \
-  X(batch_receipt, 2)                                                                              \
+  X(batch_receipt, 3)                                                                              \
   X(client_connection, 2)                                                                          \
   X(position_number, 2)                                                                            \
   X(held_position, 5)                                                                              \
@@ -70,10 +70,10 @@
   X(transaction_response, 8)                                                                       \
   /* administration */                                                                             \
   X(group_policy, 17, 7, 16)                                                                       \
-  X(group_counts, 14, 11)                                                                          \
+  X(group_counts, 15, 11, 14)                                                                      \
   X(group_view, 19, 16)                                                                            \
-  X(partition_view, 15, 14)                                                                        \
-  X(policy_update, 18, 7, 17)                                                                      \
+  X(partition_view, 16, 14, 15)                                                                    \
+  X(policy_update, 19, 7, 17)                                                                      \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
   X(close_wish, 6, 4)                                                                              \
@@ -90,9 +90,9 @@
   X(transfer_wish, 2)                                                                              \
   X(letter_transfer, 2)                                                                            \
   X(replica_finding, 4)                                                                            \
-  X(verify_result, 4, 3)                                                                           \
-  X(audited_group, 20, 15, 19)                                                                     \
-  X(audited_partition, 18, 13)                                                                     \
+  X(verify_result, 5, 3, 4)                                                                        \
+  X(audited_group, 21, 15, 19)                                                                     \
+  X(audited_partition, 19, 13, 18)                                                                 \
   X(audit_answer, 4)                                                                               \
   X(standing, 3)                                                                                   \
   X(story_step, 11)                                                                                \
@@ -102,12 +102,19 @@
   X(outcome_range, 2)                                                                              \
   X(filter_error, 2)                                                                               \
   X(browsed_messages, 12, 9)                                                                       \
+  /* growth and compaction */                                                                      \
+  X(parent_request, 3)                                                                             \
+  X(inherited_group, 2)                                                                            \
+  X(closed_gate, 3)                                                                                \
+  X(parent_response, 3)                                                                            \
+  X(compaction_view, 5)                                                                            \
+  X(audited_compaction, 6)                                                                         \
   /* the trash */                                                                                  \
   X(discard_options, 4)                                                                            \
   X(trash_entry, 11)                                                                               \
   X(ended_item, 6)                                                                                 \
   X(partition_contents, 4)                                                                         \
-  X(trash_request, 7)                                                                              \
+  X(trash_request, 8)                                                                              \
   X(trash_result, 8)                                                                               \
   /* backups */                                                                                    \
   X(log_point, 3)                                                                                  \

@@ -10,7 +10,7 @@ namespace waybill {
 /// @returns what `use` makes of them
 template <std::size_t Count, class Struct, class Use>
 auto with_members(Struct& x, Use use) {
-  static_assert(Count >= 1 && Count <= 20, "it has to be written down here first");
+  static_assert(Count >= 1 && Count <= 21, "it has to be written down here first");
   if constexpr (Count == 1) {
     auto& [a] = x;
     return use(a);
@@ -68,9 +68,12 @@ auto with_members(Struct& x, Use use) {
   } else if constexpr (Count == 19) {
     auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s] = x;
     return use(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s);
-  } else {
+  } else if constexpr (Count == 20) {
     auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t] = x;
     return use(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t);
+  } else {
+    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u] = x;
+    return use(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u);
   }
 }
 

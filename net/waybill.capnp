@@ -58,6 +58,7 @@ enum ErrorCode {
   inDoubt @34;        # likewise, and nobody knows whether it arrived: a person decides
   alreadyDecided @35; # the transaction has the opposite outcome
   queueFull @36;      # a group has reached its length limit
+  partitionsChanged @37;   # the topic has grown: look it up, and route the request anew
 }
 
 enum Effect {
@@ -155,7 +156,7 @@ interface Session {
   # address led to another cluster. `naming`: where there are too many producers (`producers.producers-max`),
   # those are forgotten first whose names nobody opens again.
   openProducerWithin @39 (topic :Text, name :Text, instance :UInt64, takeOver :Bool, topicId :UInt64,
-                          partitions :List(UInt32), naming :Naming, waitMs :UInt32)
+                          partitions :List(UInt32), naming :Naming, waitMs :UInt32, knowsGrowth :Bool)
       -> (outcome :OpenProducerOutcome);
   # As `openProducer`. Once `waitMs` have passed (3 s at the most) and a partition is open, the answer waits
   # for no other: those are `outOfService`, with `notLeader`.
@@ -235,10 +236,12 @@ interface Session {
   purgeDeadLetters @11 (topic :Text, group :Text, partition :UInt32, offsets :List(UInt64))
       -> (outcome :RedriveOutcome);
 
-  audit @12 (topic :Text, partition :UInt32, node :Text, number :UInt64 = 0, allTerms :Bool = false)
+  audit @12 (topic :Text, partition :UInt32, node :Text, number :UInt64 = 0, allTerms :Bool = false,
+             compactedTerm :Bool = false)
       -> (outcome :AuditOutcome);
   # Without `allTerms`, a group's filtered and rolled-back messages count as `forOthers`, and undecided ones as
-  # `delayed`, so that the equation holds for a client that lacks those terms.
+  # `delayed`, so that the equation holds for a client that lacks those terms. Without `compactedTerm`,
+  # compacted messages count as `forOthers` too.
   # Reads all that the partition's log holds, checks the chain, and compares with the books. `node`: whose
   # replica; empty: the leader's. Another one's is compared with the leader's as well.
   # A long one answers within a second with `underWay`: the same call with that `number` asks on. When
@@ -434,6 +437,9 @@ interface Session {
   # What the node's process has used and done since it started: two answers with the same `started`
   # tell what lies between them. `resetMemoryPeak`: for whoever asks later, `memoryPeakBytes` counts
   # from this answer on, where the node's system allows that.
+  growTopic @77 (name :Text, partitions :UInt32, breakOrder :Bool, graceMs :UInt64 = 30000, dryRun :Bool) -> (outcome :Done);
+  # Raises the partition count, and answers when the new partitions have leaders. With an ordered group it must
+  # be a multiple of the present count, unless `breakOrder`. Such a group waits `graceMs` for Kafka's producers.
 }
 
 # ---- Users --------------------------------------------------------------------------------------
@@ -547,6 +553,9 @@ struct OpenProducerOutcome {
       topicId @6 :UInt64;
       streamTarget @7 :UInt64;    # `producer` in a StreamFrame; 0: the node takes no frames
       partitioner @8 :UInt8;      # as in KafkaOptions
+      pinned @9 :UInt32;          # the partition count at the name's first opening; 0: not known. A client that
+                                  # repeats old input routes by it. Without `knowsGrowth` the lists end there
+      firstCount @10 :UInt32;     # the topic's first partition count; 0: the node is older than 0.3.0
     }
     error @2 :Error;
   }
@@ -558,7 +567,7 @@ struct OutOfService {
 }
 
 interface Producer {
-  publish @0 (partition :UInt32, number :UInt64, previous :UInt64, batch :Data)
+  publish @0 (partition :UInt32, number :UInt64, previous :UInt64, batch :Data, routedBy :UInt32)
       -> (outcome :PublishOutcome);
   # `batch`: a serialised Batch of storage/format.capnp, as one flat array; or that compressed: one frame
   # of zstd (it begins with 28 b5 2f fd, which no flat array does), with its content size in its header,
@@ -568,7 +577,7 @@ interface Producer {
   # before, or what `last` told. A repeat with the same number and bytes gets the first one's receipt.
   # The answer comes when the batch is committed.
   close @1 () -> ();
-  prepare @2 (partition :UInt32, number :UInt64, previous :UInt64, batch :Data) -> (outcome :PublishOutcome);
+  prepare @2 (partition :UInt32, number :UInt64, previous :UInt64, batch :Data, routedBy :UInt32) -> (outcome :PublishOutcome);
   # As `publish`, and numbered in the same sequence, from cluster version 10. The batch has one item of `transactions`
   # for each message, and no times. No message is delivered before `Session.decide` has committed it.
 }
@@ -646,6 +655,7 @@ struct TransactionBatch {
   topicId @1 :UInt64;             # else `unknownTopic`; 0: whichever has the name
   partition @2 :UInt32;
   batch @3 :Data;                 # as in `Producer.publish`
+  routedBy @4 :UInt32;            # as in StreamedBatch
 }
 
 struct TransactionAck {
@@ -922,6 +932,7 @@ struct StreamedBatch {
   number @1 :UInt64;
   previous @2 :UInt64;
   batch @3 :Data;
+  routedBy @4 :UInt32;            # the partition count; `partitionsChanged` if the topic has more. 0: not checked
 }
 
 struct StreamedAck {
@@ -945,6 +956,7 @@ struct TopicInfo {
   vhost @9 :Data;                 # of that queue
   kafka @10 :KafkaOptions;
   formerName @11 :Text;           # of a deleted topic in the trash; otherwise empty
+  earlierCounts @12 :List(UInt32);   # of its partitions, ascending; empty: it has never grown
 }
 
 struct KafkaOptions {
@@ -982,6 +994,23 @@ struct Retention {
                                   # answer: as the nodes' `trash.keep` says
 }
 
+struct CompactionInfo {
+  horizon @0 :UInt64;       # earlier offsets are compacted
+  carried @1 :UInt64;       # messages that remain below the horizon
+  bytes @2 :UInt64;         # of those
+  removed @3 :UInt64;       # ever
+  waitsFor @4 :Text;        # what keeps it from the log's end; empty: nothing
+}
+
+struct CompactionBooks {
+  covered @0 :UInt64;       # the sum of the others
+  carried @1 :UInt64;
+  superseded @2 :UInt64;
+  tombstones @3 :UInt64;    # whose time was over
+  invisible @4 :UInt64;     # rolled back, redriven to one group, or released before
+  released @5 :UInt64;      # were carried until retention took them
+}
+
 struct PartitionInfo {
   number @0 :UInt32;
   state @1 :Text;                 # "leading", "recovering", "offline"
@@ -1001,6 +1030,7 @@ struct PartitionInfo {
   waiting @14 :Bool;              # it is led, and confirms nothing now: `detail` says which nodes it waits for, since
                                   # when, and what to do
   transactions @15 :TransactionTotals;
+  compaction @16 :CompactionInfo;
 }
 
 struct TopicsOutcome {
@@ -1224,6 +1254,7 @@ struct PartitionBooks {
   notCompared @14 :Text;          # of a follower's: why its groups' books were not held against its leader's
   transactions @15 :TransactionTotals;
   transactionSums @16 :TransactionTotals;  # as in GroupSums
+  compaction @17 :CompactionBooks;
 }
 
 struct EdgesOutcome {
@@ -1287,6 +1318,7 @@ struct GroupBooks {
   rolledBack @18 :UInt64;
   overflowed @19 :UInt64;         # of all that ever became dead letters: those beyond the length limit
   held @20 :UInt64;               # of `leased` and `ready`: a transaction holds their acks
+  compacted @21 :UInt64;
 }
 
 struct GroupSums {
@@ -1307,6 +1339,7 @@ struct GroupSums {
   filtered @12 :UInt64;
   undecided @13 :UInt64;
   rolledBack @14 :UInt64;
+  compacted @15 :UInt64;
 }
 
 struct VerifyOutcome {
@@ -1322,6 +1355,7 @@ struct VerifyOutcome {
   replicas @5 :List(ReplicaVerdict);  # what each of them says, the leader's first. A receipt is in the log,
                                   # or was dropped, only if none contradicts it
   transaction @7 :TransactionState;
+  compaction @8 :UInt8;     # 0 it has not reached the message, 1 carried, 2 superseded
 }
 
 struct ReplicaVerdict {

@@ -347,7 +347,7 @@ const call_layout& layout_of_call(const model::call_info& call) {
 
 failure read_error(Error::Reader from) {
   const auto number = static_cast<std::uint16_t>(from.getCode());
-  const bool is_known = number > 0 && number <= static_cast<std::uint16_t>(ec::queue_full);
+  const bool is_known = number > 0 && number <= static_cast<std::uint16_t>(ec::partitions_changed);
   const auto code = is_known ? static_cast<ec>(number) : ec::internal;
   std::string detail{value_reader{.text_max = text_bytes_max}.cut(from.getDetail())};
   if (detail.empty())

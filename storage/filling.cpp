@@ -143,8 +143,7 @@ result<void> store_impl::finish_filling(partition_id partition) {
   index.last = end->last;
   index.next_offset = end->next_offset;
   index.last_stamp = end->last_stamp;
-  index.checkpointed = plan.up_to().state.at;
-  index.needed = plan.up_to().needed;
+  index.take_needs(plan.up_to());
   index.dropped = plan.dropped();
   for (const auto& [number, part] : index.sealed)
     sealed_.at(number).check = true;

@@ -15,6 +15,7 @@ namespace {
 std::optional<std::string> objection_to(const dropped_books& books, const checkpoint& up_to) {
   std::uint64_t messages = 0;
   const dropped_range* last = nullptr;
+  const piece_entries pieces{up_to.state.compaction};
   for (const auto& range : books.ranges) {
     const auto& [entries, before, after, offsets] = range;
     if (entries.first.value == 0 || entries.last < entries.first || offsets.end < offsets.first)
@@ -23,6 +24,8 @@ std::optional<std::string> objection_to(const dropped_books& books, const checkp
       return "the dropped ranges are not in order, or not merged";
     if (entries.last > up_to.state.at.index)
       return "entries after the checkpoint were dropped";
+    if (pieces.count_in(entries) > 0)
+      return "a compacted piece was dropped, though the checkpoint says that it is needed";
     const auto needed =
         std::ranges::upper_bound(up_to.needed, offsets.first, {}, &offset_range::end);
     // Entries without messages may be dropped amid needed ones.
@@ -115,6 +118,8 @@ result<filling_plan::place> filling_plan::follow(std::span<const entry> entries)
 }
 
 bool filling_plan::needs(const entry& e) const {
+  if (e.kind == entry_kind::piece)
+    return pieces_.count_in({e.index, e.index}) > 0;
   const auto offsets = offsets_of(e);
   const auto range = std::ranges::upper_bound(up_to_.needed, offsets.first, {}, &offset_range::end);
   return e.message_count > 0 && range != up_to_.needed.end() && range->first < offsets.end;

@@ -32,7 +32,7 @@ public:
   [[nodiscard]] result<place> follow(std::span<const entry> entries) const;
   void advance(const place& to) { place_ = to; }
 
-  /// Whether the checkpoint needs one of the entry's messages.
+  /// Whether the checkpoint needs one of the entry's messages, or the entry as a piece.
   [[nodiscard]] bool needs(const entry& e) const;
   /// Books an entry that `follow` has accepted as dropped. @pre it is not needed
   void drop(const entry& e);
@@ -56,6 +56,7 @@ private:
 
   partition_id partition_;
   checkpoint up_to_;
+  piece_entries pieces_{up_to_.state.compaction};
   dropped_books dropped_; ///< by the leader
   dropped_books all_dropped_;
   place place_;

@@ -92,6 +92,7 @@ struct GroupChanges {
   failed @3 :List(AttemptFailed);
   dead @4 :List(DeadLetter);
   filtered @5 :List(OffsetRange);   # settled because the group's filter does not match them
+  compacted @6 :List(OffsetRange);  # settled because compaction had removed them
 }
 
 struct Discard {
@@ -282,6 +283,7 @@ struct ProducerState {
   naming @6 :UInt8;   # as in ProducerRecord
   user @7 :Text;      # whose the name is; none: nobody's
   since @8 :UInt64;   # changes when the name is forgotten and comes again; 0: not known
+  partitions @9 :UInt32;   # the topic's count when the name came; 0: its first count
 }
 
 struct RememberedRequest {
@@ -343,6 +345,7 @@ struct GroupCounts {
   filtered @12 :UInt64;
   rolledBack @13 :UInt64;
   overflowed @14 :UInt64;     # of `dead`
+  compacted @15 :Tally;
 }
 
 struct Skipped {
@@ -489,6 +492,8 @@ struct PartitionState {
   trash @23 :Trash;                        # none: nothing was ever in it
   unclaimed @24 :List(OffsetRange);        # groups started behind these, and none has received them
   unkept @25 :List(OffsetRange);           # from `keptFrom` on, but released before keeping began
+  growth @26 :Growth;
+  compaction @27 :Compaction;
 }
 
 # ---- Transactions across partitions (docs/internals/transactions.md), from format 4 on
@@ -628,10 +633,80 @@ struct RegisteredName {
 struct BatchReceipt {
   first @0 :UInt64;
   entry @1 :Position;
+  routedBy @2 :UInt32;    # the partition count of its topic; 0: not known
 }
 
 struct HomeReset {
   forced @0 :UInt64;      # the last epoch whose leader was forced or adopted
   at @1 :Int64;
   mayLackDecisions @2 :Bool;
+}
+
+# ---- Growth and compaction (format 4) -------------------------------------------------------------
+
+struct GrowthRecord {
+  # A birth if `bornAt` is not 0, and otherwise a split.
+  counts @0 :List(UInt32);    # all partition counts of the topic so far, ascending
+  parent @1 :UInt32;
+  bornAt @2 :UInt32;          # the first count that included this partition
+  graceMs @3 :UInt64;         # of a split
+  parentsEntry @4 :UInt64;    # of a birth: the parent's log has its split up to this index
+}
+
+struct Split {
+  count @0 :UInt32;
+  end @1 :UInt64;             # earlier messages come before those of the children
+  graceUntil @2 :Int64;       # `end` follows the entries with an earlier timestamp
+}
+
+struct Growth {
+  counts @0 :List(UInt32);    # as in GrowthRecord, like the next two
+  parent @1 :UInt32;
+  bornAt @2 :UInt32;
+  splits @3 :List(Split);
+}
+
+struct PieceSummary {
+  offsets @0 :OffsetRange;
+  carried @1 :Tally;
+  lastStamp @2 :Int64;        # of the last message that the piece was made from
+  tombstonesSince @3 :Int64;  # of the oldest tombstone that may go; 0: none
+  plainBytes @4 :UInt64;
+  entry @5 :UInt64;           # only in a checkpoint, like the next
+  storedBytes @6 :UInt64;
+}
+
+struct Removals {
+  superseded @0 :Tally;
+  tombstones @1 :Tally;
+  invisible @2 :Tally;        # rolled back, redriven to one group, or released before
+}
+
+struct PieceRecord {
+  summary @0 :PieceSummary;
+  removed @1 :Removals;
+  runs @2 :Data;              # a serialised CarriedRuns, plain or as one zstd frame
+}
+
+struct CarriedRuns {
+  runs @0 :List(CarriedRun);
+}
+
+struct CarriedRun {
+  # Consecutive messages of one original entry.
+  offsets @0 :OffsetRange;
+  entry @1 :Position;
+  stamped @2 :Int64;
+  highestTime @3 :Int64;      # of the original batch; -1: no Kafka client sent it
+  carriedSince @4 :Int64;
+  batch @5 :Data;             # a plain serialised Batch, whose durations count from `stamped`
+  transferred @6 :Bool;       # a transfer has brought the original batch
+}
+
+struct Compaction {
+  horizon @0 :UInt64;
+  pieces @1 :List(PieceSummary);
+  covered @2 :Tally;
+  removed @3 :Removals;
+  released @4 :Tally;         # were carried until retention took their piece
 }

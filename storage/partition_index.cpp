@@ -141,7 +141,16 @@ bool partition_index::has_newer_copy(log_index index, std::uint64_t generation,
   return false;
 }
 
-bool partition_index::is_needed(const offset_range& offsets) const {
+void partition_index::take_needs(const checkpoint& newest) {
+  checkpointed = newest.state.at;
+  needed = newest.needed;
+  pieces = newest.state.compaction.pieces;
+  needed_pieces = piece_entries{newest.state.compaction};
+}
+
+bool partition_index::is_needed(const index_range& entries, const offset_range& offsets) const {
+  if (needed_pieces.count_in(entries) > 0)
+    return true;
   if (offsets.first == offsets.end)
     return false;
   const auto range = std::ranges::upper_bound(needed, offsets.first, {}, &offset_range::end);
@@ -150,7 +159,7 @@ bool partition_index::is_needed(const offset_range& offsets) const {
 
 bool partition_index::is_dead(const table_entry& e) const {
   return checkpointed && e.index <= checkpointed->index &&
-         !is_needed({e.first_offset, end_offset(e)});
+         !is_needed({e.index, e.index}, {e.first_offset, end_offset(e)});
 }
 
 const dropped_range* partition_index::dropped_at(log_index index) const {

@@ -35,12 +35,16 @@ struct partition_index {
   message_offset next_offset;
   wall_time last_stamp{};
   std::optional<log_position> checkpointed;
-  std::vector<offset_range> needed; ///< as the checkpoint says
+  std::vector<offset_range> needed;  ///< as the checkpoint says
+  std::vector<piece_summary> pieces; ///< likewise
+  piece_entries needed_pieces;
   dropped_books dropped;
   std::map<std::uint64_t, sealed_part> sealed; ///< by generation
   active_table active;
   letter_index letters;
   std::optional<failure> damage; ///< such a copy is neither written to nor tidied
+
+  void take_needs(const checkpoint& newest);
 
   /// The first entry at or after `from`; of two equal copies the newer one.
   [[nodiscard]] std::optional<located> at_or_after(log_index from, const generation_ptr& active_one,
@@ -52,9 +56,10 @@ struct partition_index {
   /// Whether a generation after this one holds a copy of the entry.
   [[nodiscard]] bool has_newer_copy(log_index index, std::uint64_t generation,
                                     page_view& pages) const;
-  /// Whether the newest checkpoint covers the entry and no group needs its messages.
+  /// Whether the newest checkpoint covers the entry and needs neither its messages nor it as a
+  /// piece.
   [[nodiscard]] bool is_dead(const table_entry& e) const;
-  [[nodiscard]] bool is_needed(const offset_range& offsets) const;
+  [[nodiscard]] bool is_needed(const index_range& entries, const offset_range& offsets) const;
   [[nodiscard]] const dropped_range* dropped_at(log_index index) const;
 };
 

@@ -168,8 +168,7 @@ result<void> recovery::finish_partition(partition_index& index) {
     return stored->second.error();
   const auto* newest = stored == state_.checkpoints.end() ? nullptr : &*stored->second;
   if (newest) {
-    index.checkpointed = newest->state.at;
-    index.needed = newest->needed;
+    index.take_needs(*newest);
     index.letters.checkpointed(newest->state);
   }
   if (auto found = find_end(index, last); !found)

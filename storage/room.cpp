@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t control_entry_bytes_max = 4u << 20;
 
 bool has_payload(const entry& e) {
-  if (e.message_count > 0 || e.body.size() > control_entry_bytes_max)
+  if (e.message_count > 0 || e.kind == entry_kind::piece || e.body.size() > control_entry_bytes_max)
     return true;
   if (e.kind != entry_kind::delivery)
     return false;

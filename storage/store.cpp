@@ -230,8 +230,7 @@ store_impl::write_checkpoints(std::span<const std::pair<partition_id, checkpoint
   for (const auto& [id, value] : checkpoints) {
     auto& index = partitions_.at(id);
     index.letters.checkpointed(value.state);
-    index.checkpointed = value.state.at;
-    index.needed = value.needed;
+    index.take_needs(value);
     for (const auto& [number, part] : index.sealed)
       sealed_.at(number).check = true;
   }

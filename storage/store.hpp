@@ -74,7 +74,7 @@ struct checkpoint {
   partition_snapshot state;
   /// Offsets below `state.next_offset` that must stay: not settled by every group, or all of them
   /// when there is no group, and those in the trash. Ascending, disjoint. An entry at or below
-  /// `state.at` is dead unless it carries one of these messages.
+  /// `state.at` is dead unless it carries one of these messages, or is a piece of `state`.
   std::vector<offset_range> needed;
 };
 
@@ -286,6 +286,10 @@ public:
   [[nodiscard]] virtual result<std::optional<checkpoint>>
   newest_checkpoint(partition_id partition) const = 0;
   [[nodiscard]] virtual result<dropped_books> dropped(partition_id partition) const = 0;
+  /// Those of the newest checkpoint. They stay readable under a pin that was taken before.
+  [[nodiscard]] virtual std::vector<piece_summary> pieces(partition_id /*partition*/) const {
+    return {};
+  }
   /// A group's dead letters, ascending from offset `from`: at most `most`, and about `bytes_max`.
   [[nodiscard]] virtual result<std::vector<dead_letter>>
   dead_letters(partition_id partition, const std::string& group, message_offset from,

@@ -106,6 +106,7 @@ public:
   epoch promised(partition_id partition) const override;
   result<std::optional<checkpoint>> newest_checkpoint(partition_id partition) const override;
   result<dropped_books> dropped(partition_id partition) const override;
+  std::vector<piece_summary> pieces(partition_id partition) const override;
   result<std::vector<dead_letter>> dead_letters(partition_id partition, const std::string& group,
                                                 message_offset from, std::size_t most,
                                                 std::size_t bytes_max) const override;

@@ -297,6 +297,12 @@ result<dropped_books> store_impl::dropped(partition_id partition) const {
   return index->second.dropped;
 }
 
+std::vector<piece_summary> store_impl::pieces(partition_id partition) const {
+  const std::lock_guard lock{mutex_};
+  const auto index = partitions_.find(partition);
+  return index == partitions_.end() ? std::vector<piece_summary>{} : index->second.pieces;
+}
+
 result<std::optional<std::string>> store_impl::record(const std::string& key) const {
   return state_->record(key);
 }

@@ -228,7 +228,8 @@ result<store_impl::verdict> store_impl::judge(const sealed_generation& generatio
       return found;
     }
     for (const auto& summary : pages)
-      found.needed += count_needed(index, summary.offsets);
+      found.needed +=
+          count_needed(index, summary.offsets) + index.needed_pieces.count_in(summary.entries);
   }
   if (generation.needed_when_kept > 0 && found.needed >= generation.needed_when_kept &&
       generation.live_when_kept >= live_limit && !generation.is_emptying) {
@@ -253,7 +254,7 @@ result<store_impl::verdict> store_impl::judge(const sealed_generation& generatio
 
 result<void> store_impl::judge_page(const partition_index& index, const sealed_part& part,
                                     const page_summary& summary, verdict& so_far) const {
-  if (!index.is_needed(summary.offsets))
+  if (!index.is_needed(summary.entries, summary.offsets))
     return {}; // all of it is dead
   const auto entries = read_whole_page(part, summary);
   if (!entries)
@@ -351,7 +352,7 @@ result<dropped_books> store_impl::books_without(const partition_index& index,
                                                 const sealed_part& part) const {
   auto books = index.dropped;
   for (const auto& summary : part.pages) {
-    if (summary.contiguous() && !index.is_needed(summary.offsets) &&
+    if (summary.contiguous() && !index.is_needed(summary.entries, summary.offsets) &&
         !overlaps_dropped(books, summary.entries)) {
       add_dropped(books, {summary.entries, summary.before, summary.after, summary.offsets},
                   summary.messages);

@@ -129,6 +129,7 @@ void copy_terms(Terms& to, const audited_group& from, std::uint64_t tally::*part
   to.filtered = from.filtered.*part;
   to.undecided = from.undecided.*part;
   to.rolled_back = from.rolled_back.*part;
+  to.compacted = from.compacted.*part;
 }
 
 transaction_totals transaction_terms(const audited_partition& from, std::uint64_t tally::*part) {
@@ -180,6 +181,9 @@ partition_books to_model(const audited_partition& from) {
                         .not_compared = from.not_compared,
                         .transactions = transaction_terms(from, &tally::count),
                         .transaction_sums = transaction_terms(from, &tally::sum)};
+  const auto& [covered, carried, superseded, tombstones, invisible, released] = from.compaction;
+  books.compaction = {covered.count,    carried.count,   superseded.count,
+                      tombstones.count, invisible.count, released.count};
   for (const auto& each : from.groups) {
     auto& group = books.groups.emplace_back();
     group.group = each.group;
@@ -199,6 +203,11 @@ model::audit_state to_model(const audit_answer& from, const model::audit_request
   if (!from.books)
     return {{}, model::running_audit{from.number, {from.next, from.last}}};
   auto books = to_model(*from.books);
+  if (!request.has_compacted_term)
+    for (auto& group : books.groups) {
+      group.for_others += std::exchange(group.compacted, 0);
+      group.sums.for_others += std::exchange(group.sums.compacted, 0);
+    }
   if (!request.all_terms)
     for (auto& group : books.groups) {
       fold_terms(group);
@@ -223,6 +232,7 @@ verification to_model(const verify_result& from) {
                              std::string{each.has_answered ? word_of(each.found) : "unreachable"},
                              each.detail});
   made.transaction = state_of(from.transaction);
+  made.compaction = from.compaction;
   return made;
 }
 

@@ -35,6 +35,7 @@ struct call_terms {
   bool is_listing = false;                   ///< its answer may be large, so such calls take turns
   std::uint32_t new_partitions = 0;          ///< count against the user's limit
   bool deletes_topic = false;                ///< the one of its first need
+  bool grows_topic = false;                  ///< `new_partitions` replace those that it has
   std::optional<std::size_t> inline_bytes{}; ///< set: the caller's thread may run the session
 };
 
@@ -55,7 +56,7 @@ struct call_row {
 struct admin_request {
   model::any_request request;
   admin_caller caller{};
-  /// With `call_terms::deletes_topic`: what the trash is to keep of the topic's queue.
+  /// If the call deletes or grows a topic: what the trash would keep of the topic's queue.
   std::shared_ptr<const topic_deletion> deletion{};
   std::optional<std::size_t> inline_bytes{}; ///< as in `call_terms`
 };

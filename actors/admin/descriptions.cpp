@@ -137,7 +137,8 @@ void describe_topics(const admin_exchange& exchange, std::span<const topic_view*
     const auto at = work->all.size();
     work->all.push_back({topic->name, topic->id, topic->created, topic->retention, topic->confirms,
                          std::vector<partition_view>(topic->partitions.size()), topic->replicas,
-                         topic->kafka, topic->deletion ? topic->deletion->name : std::string{}});
+                         topic->kafka, topic->deletion ? topic->deletion->name : std::string{},
+                         topic->earlier_counts});
     work->left += topic->partitions.size();
     for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
       std::make_shared<partition_inquiry>(

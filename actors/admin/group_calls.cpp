@@ -14,7 +14,7 @@ namespace {
 /// `unknown_group` counts only if no partition has the group.
 void at_every_leader(
     const std::string& topic, const plain_reply& reply,
-    const std::function<void(const partition_leader_actor&, answer_to<void>)>& ask) {
+    const std::function<void(const partition_leader_actor&, std::uint32_t, answer_to<void>)>& ask) {
   struct progress {
     std::size_t left, with_group;
     std::optional<failure> failed{};
@@ -36,7 +36,7 @@ void at_every_leader(
         reply.send({});
     };
     for (const auto& each : found.partitions)
-      ask(each.leader, count_one);
+      ask(each.leader, static_cast<std::uint32_t>(count), count_one);
   });
 }
 
@@ -103,12 +103,14 @@ void serve(const model::configure_group_request& request, const plain_reply& rep
   update.only_if_default = request.only_if_default;
   if (const auto why = bad_update(update, reply.node()))
     return reply.refuse(*why);
-  at_every_leader(request.topic, reply,
-                  [group = request.group, update, reply](const partition_leader_actor& leader,
-                                                         answer_to<void> then) {
-                    when_answered<void>(reply.request(leader, atom::group_v, group, update),
-                                        std::move(then));
-                  });
+  at_every_leader(
+      request.topic, reply,
+      [group = request.group, update, reply](const partition_leader_actor& leader,
+                                             std::uint32_t count, answer_to<void> then) {
+        auto routed = update;
+        routed.routed_by = count;
+        when_answered<void>(reply.request(leader, atom::group_v, group, routed), std::move(then));
+      });
 }
 
 /// `setGroup` has only the settings of release 0.1.0.
@@ -266,7 +268,8 @@ call_terms terms(const model::saw_dropped_request& request, const admin_caller& 
 
 void serve(const model::saw_dropped_request& request, const plain_reply& reply) {
   at_every_leader(request.topic, reply,
-                  [&request, reply](const partition_leader_actor& leader, answer_to<void> then) {
+                  [&request, reply](const partition_leader_actor& leader, std::uint32_t /*count*/,
+                                    answer_to<void> then) {
                     when_answered<void>(reply.request(leader, atom::alarm_v, request.group),
                                         std::move(then));
                   });
@@ -283,15 +286,15 @@ call_terms terms(const model::delete_group_permanently_request& request,
 
 void delete_group(const model::delete_group_request& request, disposal how,
                   const plain_reply& reply) {
-  at_every_leader(
-      request.topic, reply,
-      [&request, how, reply](const partition_leader_actor& leader, answer_to<void> then) {
-        when_answered<void>(reply.session().has_trash()
-                                ? reply.request(leader, atom::remove_v, request.group,
-                                                discarded_by(reply.caller(), how))
-                                : reply.request(leader, atom::remove_v, request.group),
-                            std::move(then));
-      });
+  at_every_leader(request.topic, reply,
+                  [&request, how, reply](const partition_leader_actor& leader,
+                                         std::uint32_t /*count*/, answer_to<void> then) {
+                    when_answered<void>(reply.session().has_trash()
+                                            ? reply.request(leader, atom::remove_v, request.group,
+                                                            discarded_by(reply.caller(), how))
+                                            : reply.request(leader, atom::remove_v, request.group),
+                                        std::move(then));
+                  });
 }
 void serve(const model::delete_group_request& request, const plain_reply& reply) {
   delete_group(request, disposal::to_trash, reply);

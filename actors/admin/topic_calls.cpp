@@ -1,6 +1,8 @@
 // The calls that create, change, list, purge and delete topics.
 #include "actors/admin/descriptions.hpp"
 
+#include "actors/rules/serving/growth_checks.hpp"
+
 namespace waybill {
 
 namespace {
@@ -83,6 +85,54 @@ void serve(const model::alter_topic_request& request, const plain_reply& reply) 
       request.name,
       {.retention = {request.keep, request.age, request.bytes}, .kafka_configs = request.configs},
       reply);
+}
+
+// ---- Growing ------------------------------------------------------------------------------------
+
+call_terms terms(const model::grow_topic_request& request, const admin_caller& /*caller*/) {
+  auto made = managing(request.name, "topic set",
+                       "partitions " + std::to_string(request.growth.partitions));
+  made.new_partitions = request.growth.partitions;
+  made.grows_topic = true;
+  return request.growth.dry_run ? unlogged(made) : made;
+}
+
+/// Every partition needs a leader: its groups decide, and the last growth has to be complete.
+void grow_topic(const topic_details& topic, const growth_options& options,
+                const plain_reply& reply) {
+  growth_question asked{topic.name, topic.earlier_counts, options.partitions};
+  asked.counts.push_back(static_cast<std::uint32_t>(topic.partitions.size()));
+  for (const auto& partition : topic.partitions) {
+    if (partition.state != "leading")
+      return reply.refuse(
+          {ec::partition_offline, partition_text(topic.name, partition.number) +
+                                      " has no leader, so the topic cannot grow now; try again"});
+    for (const auto& each : partition.groups)
+      if (each.policy.ordered && !options.break_order)
+        asked.ordered_group = each.group;
+  }
+  if (const auto valid = check_count(asked); !valid)
+    return reply.refuse(valid.error());
+  asked.counts.push_back(options.partitions);
+  using enum topic_growth::kind;
+  reply.relay<done>(
+      reply.change(atom::create_v, topic_growth{topic.id, asked.counts, options.grace,
+                                                options.dry_run ? dry_run : request}));
+}
+
+void serve(const model::grow_topic_request& request, const plain_reply& reply) {
+  if (!reply.node().has_version(cluster_version_0_3))
+    return reply.refuse(needs_version(cluster_version_0_3, "adding partitions"));
+  if (request.growth.grace < milliseconds{0} || request.growth.grace > std::chrono::hours{1})
+    return reply.refuse({ec::bad_argument, "the grace period must be from 0 to 1 hour"});
+  if (reply.deletion() != nullptr && !reply.deletion()->queue.empty())
+    return reply.refuse(
+        {ec::rejected,
+         "topic \"" + request.name + "\" holds an AMQP queue, which has exactly one partition"});
+  describe_topic(reply, request.name,
+                 [options = request.growth, reply](const topic_details& found) {
+                   grow_topic(found, options, reply);
+                 });
 }
 
 // ---- Listing ------------------------------------------------------------------------------------
@@ -265,6 +315,7 @@ std::span<const call_row> topic_rows() {
       row<model::set_topic_with_trash_request, terms, serve>,
       row<model::set_kafka_options_request, setting_topic, serve>,
       row<model::alter_topic_request, setting_topic, serve>,
+      row<model::grow_topic_request, terms, serve>,
       row<model::list_topics_request, listing_topics, serve>,
       row<model::list_all_topics_request, listing_topics, serve>,
       row<model::describe_topic_request, terms, serve>,

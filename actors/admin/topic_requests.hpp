@@ -22,6 +22,7 @@ struct resolved_topic {
   kafka_topic_options kafka{};
   std::shared_ptr<const topic_deletion> deletion{}; ///< null: it is not in the trash
   std::vector<partition> partitions{};
+  count_history counts{};
 };
 using resolved_ptr = std::shared_ptr<const resolved_topic>;
 using resolved_list = std::vector<resolved_ptr>;

@@ -61,12 +61,13 @@ private:
   }
 
   void take(const trash_result& page) {
-    if (page.messages.empty() && page.remaining == 0 && args_.request.from == message_offset{})
+    if (page.messages.empty() && page.remaining == 0 && page.next == message_offset{})
       return end(nothing_to_restore());
     done_ = {{.topic = args_.request.how.to, .may_repeat = !args_.item.is_exact},
              page.remaining > 0,
              page.next};
     const auto& most = args_.node->bounds.net;
+    page_ = {args_.request.from, page.next};
     std::map<std::uint32_t, batch*> open;
     for (const auto& each : page.messages) {
       const auto message = read_message(each.message);
@@ -126,12 +127,12 @@ private:
     session_answer outcome = admin_answer{model::erased_answer<model::restore_item_request>(done_)};
     if (why)
       outcome = *why;
-    if (confirmed_.empty())
+    if (confirmed_.empty() && (why || page_.first == page_.end))
       return end(outcome);
     std::ranges::sort(confirmed_);
     ask({.what = trash_request::kind::release,
-         .offsets = {confirmed_.front(), message_offset{confirmed_.back().value + 1}},
-         .published = confirmed_},
+         .published = confirmed_,
+         .passed = why ? offset_range{} : page_},
         [this, outcome](const trash_result&) { end(outcome); });
   }
 
@@ -147,6 +148,7 @@ private:
   const trash_publisher_args args_;
   std::deque<batch> batches_; ///< the first is under way
   std::vector<message_offset> confirmed_;
+  offset_range page_;
   partition_leader_actor target_;
   model::restore_step done_;
   bool is_releasing_ = false;

@@ -62,7 +62,9 @@ partition_info to_model(const partition_view& from) {
                            .undecided = from.transactions.undecided,
                            .committed = from.transactions.committed,
                            .rolled_back = from.transactions.rolled_back,
-                           .expired = from.transactions.expired}};
+                           .expired = from.transactions.expired},
+          .compaction = {from.compaction.horizon, from.compaction.carried, from.compaction.bytes,
+                         from.compaction.removed, from.compaction.waits_for}};
 }
 
 topic_info to_model(const topic_details& from) {
@@ -75,7 +77,8 @@ topic_info to_model(const topic_details& from) {
           .replicas = from.replicas,
           .backlog = backlog_of(from),
           .kafka = from.kafka,
-          .former_name = from.former_name};
+          .former_name = from.former_name,
+          .earlier_counts = from.earlier_counts};
 }
 
 topic_info to_model(const topic_label& from) {
@@ -110,6 +113,8 @@ resolved_ptr resolved(const topic_view& topic, const caf::node_id& here) {
   if (topic.deletion)
     made->deletion = std::make_shared<const topic_deletion>(*topic.deletion);
   made->partitions.reserve(topic.partitions.size());
+  made->counts = topic.earlier_counts;
+  made->counts.push_back(static_cast<std::uint32_t>(topic.partitions.size()));
   for (const auto& each : topic.partitions)
     made->partitions.push_back({static_cast<bool>(each.leader),
                                 each.leader && each.leader.node() == here, each.out_of_service,

@@ -50,6 +50,14 @@ json to_json(const topic_record& r, const topic_deletion& d) {
           {"bytes", d.bytes}};
 }
 
+topic_record with_growth(topic_record r, const json& from) {
+  for (const auto each : from.value("earlier_counts", count_history{}))
+    if (each > (r.earlier_counts.empty() ? 0 : r.earlier_counts.back()) && each < r.partitions)
+      r.earlier_counts.push_back(each);
+  r.growth_grace = milliseconds{from.value("growth_grace_ms", std::int64_t{0})};
+  return r;
+}
+
 topic_record with_trash(topic_record r, const json& from) {
   r.renames = from.value("renames", std::uint32_t{0});
   r.revision = from.value("revision", std::uint64_t{0});
@@ -87,6 +95,22 @@ result<Record> parse(std::string_view text, const char* what, Read read) {
 
 } // namespace
 
+count_history counts_of(const topic_record& r) {
+  auto counts = r.earlier_counts;
+  counts.push_back(r.partitions);
+  return counts;
+}
+
+void raise_counts(topic_record& r, const count_history& counts) {
+  for (const auto each : counts)
+    if (each > r.partitions)
+      r.earlier_counts.push_back(std::exchange(r.partitions, each));
+}
+
+topic_layout layout_of(const topic_record& r) {
+  return {counts_of(r), r.growth_grace, compaction_of(r.kafka)};
+}
+
 std::string topic_key(std::string_view name) { return std::string{topic_prefix}.append(name); }
 
 std::string node_key(std::string_view name) { return std::string{node_prefix}.append(name); }
@@ -119,6 +143,10 @@ std::string to_text(const topic_record& r) {
     text["kafka_configs"] = r.kafka.configs;
   if (r.retention.trash)
     text["trash_ms"] = r.retention.trash->count();
+  if (!r.earlier_counts.empty()) {
+    text["earlier_counts"] = r.earlier_counts;
+    text["growth_grace_ms"] = r.growth_grace.count();
+  }
   if (r.revision > 0)
     text["revision"] = r.revision;
   if (r.renames > 0)
@@ -207,7 +235,7 @@ result<topic_record> parse_topic_record(std::string_view text) {
                              : durability::replicated,
                          from.value("replicas", std::uint32_t{0}),
                          kafka_options_from(from)};
-    return with_trash(r, from);
+    return with_trash(with_growth(r, from), from);
   });
 }
 

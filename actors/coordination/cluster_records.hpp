@@ -40,7 +40,13 @@ struct topic_record {
   std::string next_name{}; ///< not empty: it is being renamed, and nothing else may change it
   /// Rises with each change from cluster version 11 on: milliseconds since 1970, or more.
   std::uint64_t revision = 0;
+  count_history earlier_counts{}; ///< of its partitions, if it has grown
+  milliseconds growth_grace{};    ///< of the last growth
 };
+[[nodiscard]] count_history counts_of(const topic_record& r);
+/// Adds the counts that are higher than the record's: a count never falls.
+void raise_counts(topic_record& r, const count_history& counts);
+[[nodiscard]] topic_layout layout_of(const topic_record& r);
 
 /// Key: `nodes/NAME`; there as long as the node's process has a session with the coordinator.
 struct node_record {

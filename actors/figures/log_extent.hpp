@@ -1,6 +1,7 @@
 // What only the store knows of a partition's view. It changes without the leader's knowledge.
 #pragma once
 
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/serving/partition_view.hpp"
 #include "storage/store.hpp"
 
@@ -12,20 +13,32 @@ namespace waybill {
 struct log_extent {
   std::optional<message_offset> first{};  ///< none: the log has no message, or cannot be read
   std::optional<std::uint64_t> dropped{}; ///< messages; none: the store has no such log
+  std::uint64_t carried = 0;              ///< in pieces, whose other offsets count as dropped
 
   /// May read a page of a table of contents. Any thread.
   [[nodiscard]] static log_extent read(const store& data, partition_id partition) {
     log_extent found;
     if (const auto first = data.first_message(partition, message_offset{}))
       found.first = *first;
-    if (const auto dropped = data.dropped(partition))
-      found.dropped = dropped->messages;
+    const auto dropped = data.dropped(partition);
+    if (!dropped)
+      return found;
+    offset_ranges gone;
+    for (const auto& each : dropped->ranges)
+      gone.push_back(each.offsets);
+    for (const auto& each : data.pieces(partition)) {
+      gone.push_back(each.offsets);
+      found.carried += each.carried.count;
+      found.first = std::min(found.first.value_or(each.offsets.first), each.offsets.first);
+    }
+    found.dropped = tally_of(to_set(std::move(gone))).count;
     return found;
   }
   /// @param view as `partition_figures::view`
   void add_to(partition_view& view) const {
     view.first = first.value_or(view.next);
     view.held -= std::min(view.held, dropped.value_or(view.held));
+    view.held += carried;
   }
 };
 

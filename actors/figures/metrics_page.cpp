@@ -27,6 +27,7 @@ public:
     alarms();
     topics();
     transactions();
+    compaction();
     durations();
     deliveries();
     groups();
@@ -126,6 +127,20 @@ private:
     for (const auto& [labels, u] : sums_.undecided)
       if (u.oldest != wall_time{})
         to_.add(labels, since_1970(u.oldest));
+  }
+
+  void compaction() {
+    each(sums_.compaction, "waybill_compaction_carried_messages", gauge,
+         "Messages that remain in the compacted part of the log.",
+         [](const auto& c) { return c.carried; });
+    each(sums_.compaction, "waybill_compaction_carried_bytes", gauge,
+         "Stored size of the compacted part of the log.", [](const auto& c) { return c.bytes; });
+    each(sums_.compaction, "waybill_compaction_removed_messages", gauge,
+         "Messages that compaction has ever removed from the partitions led here.",
+         [](const auto& c) { return c.removed; });
+    each(sums_.compaction, "waybill_compaction_lag_messages", gauge,
+         "Messages after the compacted part of the log, once there is one.",
+         [](const auto& c) { return c.dirty; });
   }
 
   [[nodiscard]] const slow_examples* examples_of(stage until) const {

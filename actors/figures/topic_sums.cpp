@@ -39,11 +39,15 @@ void add_past(const past_topic& past, topic_counters& counted, group_rows& group
 void add_topic(topic_sums& to, const board_view& board, std::span<const led> partitions) {
   topic_counters counted;
   undecided_metrics undecided;
+  compaction_metrics compaction;
   group_rows groups;
   for (const auto& each : partitions) {
     if (const auto& view = each.figures->view)
       undecided +=
           {view->transactions.undecided, view->transactions.oldest, view->transactions.held};
+    if (const auto& view = each.figures->view; view && view->compaction.horizon.value > 0)
+      compaction += {view->compaction.carried, view->compaction.bytes, view->compaction.removed,
+                     view->next.value - view->compaction.horizon.value};
     counted += each.figures->counted;
     for (const auto& [name, figures] : each.figures->groups)
       groups[name] += figures;
@@ -56,6 +60,7 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
     to.groups.push_back({labels + ',' + label("group", name), each});
   to.topics.push_back({labels, counted});
   to.undecided.push_back({labels, undecided});
+  to.compaction.push_back({labels, compaction});
 }
 
 template <class Figures>
@@ -67,6 +72,14 @@ void make_one(std::vector<labelled<Figures>>& rows) {
 }
 
 } // namespace
+
+compaction_metrics& compaction_metrics::operator+=(const compaction_metrics& other) noexcept {
+  carried += other.carried;
+  bytes += other.bytes;
+  removed += other.removed;
+  dirty += other.dirty;
+  return *this;
+}
 
 undecided_metrics& undecided_metrics::operator+=(const undecided_metrics& other) noexcept {
   messages += other.messages;
@@ -93,6 +106,7 @@ topic_sums sum_up(const board_view& board, std::uint64_t topics_max) {
     make_one(sums.topics);
     make_one(sums.groups);
     make_one(sums.undecided);
+    make_one(sums.compaction);
   }
   return sums;
 }

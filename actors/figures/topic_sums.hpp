@@ -23,10 +23,16 @@ struct undecided_metrics {
   undecided_metrics& operator+=(const undecided_metrics& other) noexcept;
 };
 
+struct compaction_metrics {
+  std::uint64_t carried = 0, bytes = 0, removed = 0, dirty = 0;
+  compaction_metrics& operator+=(const compaction_metrics& other) noexcept;
+};
+
 struct topic_sums {
   std::vector<labelled<topic_counters>> topics;
   std::vector<labelled<group_figures>> groups;
-  std::vector<labelled<undecided_metrics>> undecided; ///< by topic
+  std::vector<labelled<undecided_metrics>> undecided;   ///< by topic
+  std::vector<labelled<compaction_metrics>> compaction; ///< likewise
   leader_durations took;
   /// Topics without a row; if any, each kind has one row without labels.
   std::uint64_t left_out = 0;

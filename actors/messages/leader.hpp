@@ -3,6 +3,7 @@
 
 #include "actors/messages/replicas.hpp"
 #include "actors/rules/delivery/diagnosis.hpp"
+#include "actors/rules/serving/growth_requests.hpp"
 #include "actors/rules/serving/partition_view.hpp"
 #include "actors/rules/serving/transaction_requests.hpp"
 #include "actors/rules/serving/trash_requests.hpp"
@@ -40,12 +41,13 @@ using producer_session_actor = publisher_actor::extend<
     caf::reacts_to<atom::publish, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
     // Likewise, but no consumer gets a message of the batch before its transaction is committed.
     caf::reacts_to<atom::prepare, call_id, std::uint32_t, batch_number, batch_number, shared_bytes>,
-    caf::reacts_to<atom::close, call_id>, caf::reacts_to<atom::vanished>,
-    caf::reacts_to<atom::tick>,
+    // Either of these, with the count that it was routed by.
+    caf::reacts_to<atom::publish, call_id, routed_batch>, caf::reacts_to<atom::close, call_id>,
+    caf::reacts_to<atom::vanished>, caf::reacts_to<atom::tick>,
     // From itself, while batches of a Kafka client wait for room.
     caf::reacts_to<atom::publish>,
     // From the frontend: a batch of a transaction's part in that partition.
-    caf::reacts_to<atom::prepare, call_id, std::uint32_t, transaction_id, shared_bytes>>;
+    caf::reacts_to<atom::prepare, call_id, transaction_id, routed_batch>>;
 
 /// CONSUMER SESSION: one subscription of one client.
 using consumer_session_actor = receiver_actor::extend<
@@ -54,6 +56,8 @@ using consumer_session_actor = receiver_actor::extend<
     caf::reacts_to<atom::credit, call_id, std::uint32_t, std::uint64_t>,
     // No further message comes until the next `credit`; answered when every leader knows.
     caf::reacts_to<atom::pause, call_id>,
+    // From its supervisor: that topic has grown.
+    caf::reacts_to<atom::changed, topic_id>,
     // One message of any partition, whatever the credit; answered `taken_message`.
     caf::reacts_to<atom::take, call_id>, caf::reacts_to<atom::close, call_id>,
     caf::reacts_to<atom::vanished>, caf::reacts_to<atom::tick>>;
@@ -156,6 +160,8 @@ using partition_leader_actor = audited_actor::extend<
     caf::replies_to<atom::remove>::with<partition_contents>,
     // Likewise, from an admin session or another leader.
     caf::replies_to<atom::decide, transaction_request>::with<transaction_response>,
+    // From the leader of a child.
+    caf::replies_to<atom::create, parent_request>::with<parent_response>,
     // From a producer session of this node: a batch that has waited for room.
     caf::reacts_to<atom::publish, publisher_actor, publish_request, ticket_ptr>,
     // From a follower.
@@ -174,6 +180,7 @@ using partition_leader_actor = audited_actor::extend<
     // From the partition supervisor: the topic's settings are others now; the last is how many
     // replicas were asked for.
     caf::reacts_to<atom::retain, retention_settings, std::uint32_t>,
+    caf::reacts_to<atom::retain, topic_layout>,
     // To itself: leases, delays, checkpoints.
     caf::reacts_to<atom::tick>,
     // From the partition supervisor: settle what is in flight, write a checkpoint, end.

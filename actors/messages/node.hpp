@@ -78,6 +78,8 @@ using session_port_ptr = std::shared_ptr<session_port>;
 
 /// SESSION SUPERVISOR: spawns and watches sessions; the way in for connections.
 using session_supervisor_actor = caf::typed_actor<
+    // From the partition supervisor: that topic has grown.
+    caf::reacts_to<atom::changed, topic_id>,
     // Each responds to the port with `opened`, or with a failure.
     caf::reacts_to<atom::login, session_port_ptr, call_id>,
     caf::reacts_to<atom::open, session_port_ptr, call_id, open_producer_call>,

@@ -115,6 +115,13 @@ struct browsed_messages {
 };
 using browsed_ptr = std::shared_ptr<const browsed_messages>;
 
+class compaction_pass;
+struct compaction_job {
+  partition_id partition;
+  std::shared_ptr<compaction_pass> pass;
+  wall_time now{};
+};
+
 /// STORAGE READER: reads what is not in memory any more, on a thread of its own.
 using storage_reader_actor = caf::typed_actor<
     // From a leader: the entry with this message and those behind it, up to so many bytes.
@@ -125,6 +132,11 @@ using storage_reader_actor = caf::typed_actor<
     caf::replies_to<atom::fetch, partition_id, message_offset, std::uint64_t>::with<entry_list>,
     // In the role `onlooker`: a record by its own timestamp.
     caf::replies_to<atom::find, partition_id, time_search>::with<found_offset>,
+    // `entries_from` the piece at that index.
+    caf::replies_to<atom::fetch, partition_id, log_index, message_offset,
+                    std::uint64_t>::with<entry_list>,
+    // In the role `compactor`.
+    caf::replies_to<atom::tidy, compaction_job>::with<compaction_step>,
     // From a leader that begins: entries from an index on, up to so many bytes.
     caf::replies_to<atom::replay, partition_id, log_index, std::uint64_t>::with<entry_list>,
     // From a leader or a follower, an `audited_actor`, in the role `auditor`: its books, or within

@@ -43,6 +43,7 @@ struct topic_view {
   kafka_topic_options kafka{};
   std::optional<topic_deletion> deletion{}; ///< it is in the trash
   wall_time kept_until{};                   ///< there
+  count_history earlier_counts{};
 };
 using topic_ptr = std::shared_ptr<const topic_view>;
 using topic_list = std::vector<topic_ptr>;
@@ -66,6 +67,18 @@ struct topic_update {
   std::optional<bool> fetch_ignores_times{};
   std::map<std::string, std::optional<std::string>> kafka_configs{}; ///< without a value: removed
   milliseconds if_keep{}; ///< unless 0, nothing changes if the topic has another `keep`
+};
+
+struct topic_growth {
+  enum class kind : std::uint8_t {
+    request,
+    dry_run,
+    repair ///< a log has these counts already, and the topic's record has lost them
+  };
+  topic_id id{};
+  count_history counts{}; ///< with the new one
+  milliseconds grace{};
+  kind what = kind::request;
 };
 
 /// Tells a topic from an earlier or later one of its name.
@@ -113,6 +126,7 @@ using partition_supervisor_actor = peer_actor::extend_with<record_follower_actor
     caf::replies_to<atom::list>::with<topic_list>,
     // Answers when every partition leads.
     caf::replies_to<atom::create, std::string, topic_wish>::with<done>,
+    caf::replies_to<atom::create, topic_growth>::with<done>,
     caf::replies_to<atom::retain, std::string, topic_update>::with<done>,
     caf::replies_to<atom::remove, std::string>::with<done>,
     // Likewise, but only the topic that has this id too.

@@ -45,10 +45,10 @@ record_facts topic_facts(std::string_view, std::string_view text) {
 
 std::string merge_topics(const std::string& own, const std::string& theirs) {
   const auto mine = *parse_topic_record(own), other = *parse_topic_record(theirs);
-  if (rank_of(mine) > rank_of(other))
+  if (rank_of(mine) > rank_of(other) && mine.partitions >= other.partitions)
     return own;
   const auto next = later_or_safer(mine, other);
-  return next.retention == other.retention ? theirs : to_text(next);
+  return to_text(next) == to_text(other) ? theirs : to_text(next);
 }
 
 /// The text is the record as its writer has read it, with the change.
@@ -255,10 +255,15 @@ retention_settings deleting_least(retention_settings one, const retention_settin
 }
 
 topic_record later_or_safer(const topic_record& own, topic_record theirs) {
-  if (rank_of(own) > rank_of(theirs))
-    return own;
-  if (rank_of(own) == rank_of(theirs))
+  const auto highest = counts_of(own.partitions > theirs.partitions ? own : theirs);
+  if (rank_of(own) > rank_of(theirs)) {
+    theirs = own;
+  } else if (rank_of(own) == rank_of(theirs)) {
     theirs.retention = deleting_least(theirs.retention, own.retention);
+    if (is_compacted(theirs.kafka) && !is_compacted(own.kafka))
+      theirs.kafka = own.kafka;
+  }
+  raise_counts(theirs, highest);
   return theirs;
 }
 

@@ -1,6 +1,7 @@
 // Walks a log forwards or backwards for one look, and finds offsets by time.
 #include "actors/node/browse_reader.hpp"
 
+#include "actors/node/offset_log.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/filter/expression.hpp"
 #include "storage/model/compression.hpp"
@@ -25,12 +26,23 @@ public:
       : data_{data}, partition_{partition}, wish_{wish}, filter_{wish, expression} {}
 
   /// Examines the message `next` and its neighbours within `left`. @returns the examined messages
-  result<offset_range> at(message_offset next, const offset_range& left) {
-    const auto found = data_.glance_at(partition_, next);
-    if (!found)
-      return found.error();
-    if (*found)
-      return take(**found, overlap(offsets_of(**found), left));
+  result<offset_range> at(message_offset next, offset_range left) {
+    const auto looked_up = log_.at(next);
+    if (!looked_up)
+      return looked_up.error();
+    const auto& [found, removed] = *looked_up;
+    if (removed.first < removed.end)
+      return overlap(removed, left);
+    if (const auto all = log_.pieces();
+        piece_with(all, next) == nullptr) { // stay between the pieces
+      const auto later = pieces_from(all, next);
+      if (!later.empty())
+        left.end = std::min(left.end, later.front().offsets.first);
+      if (later.size() < all.size())
+        left.first = std::max(left.first, all[all.size() - later.size() - 1].offsets.end);
+    }
+    if (found)
+      return take(*found, overlap(offsets_of(*found), left));
     const auto hole = hole_at(next);
     if (!hole)
       return hole.error();
@@ -137,6 +149,7 @@ private:
   const partition_id partition_;
   const browse_wish& wish_;
   message_filter filter_;
+  offset_log log_{data_, partition_};
   chunks found_;
   std::vector<log_position> entries_;
   std::vector<offset_range> gone_, prepared_;
@@ -178,7 +191,10 @@ result<message_offset> first_since(const store& data, partition_id partition, wa
       low = found->front().index.value + 1;
     }
   }
-  return answer;
+  const auto carried = offset_log{data, partition}.first_carried_since(at);
+  if (!carried)
+    return carried.error();
+  return std::min(answer, carried->value_or(answer));
 }
 
 result<browsed_messages> browse(const store& data, partition_id partition, message_offset end,

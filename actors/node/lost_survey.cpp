@@ -34,6 +34,7 @@ bool lost_survey::step() {
   piece_bytes_ = 1; // until something can be read again
   const auto found = data_.places(partition_, next_, 1);
   if (!found || found->empty()) {
+    add_pieces({next_, log_index{UINT64_MAX}});
     look_at_end();
     write();
     if (found_.empty() && found_.what() == lost_list::kind::missing)
@@ -43,14 +44,24 @@ bool lost_survey::step() {
   const auto& place = found->front();
   if (place.lacks_before) {
     lines_ += found_.add_unknown(place.lacks_before->offsets);
+    add_pieces(place.lacks_before->entries);
     next_ = place.at.index;
   } else {
     lines_ += found_.add(place.at, place.offsets);
+    add_pieces({place.at.index, place.at.index});
     next_ = log_index{place.at.index.value + 1};
   }
   end_ = std::max(end_, place.offsets.first);
   write();
   return true;
+}
+
+/// A compacted piece takes no offsets, but is the only place of the messages that it carries.
+void lost_survey::add_pieces(const index_range& entries) {
+  if (found_.what() == lost_list::kind::missing)
+    for (const auto& each : data_.pieces(partition_))
+      if (each.carried.count > 0 && entries.first <= each.entry && each.entry <= entries.last)
+        lines_ += found_.add_unknown(each.offsets);
 }
 
 /// A log that ends before its checkpoint has lost its end, unless that was dropped.

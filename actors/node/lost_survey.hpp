@@ -28,6 +28,7 @@ public:
 
 private:
   void look_at_end();
+  void add_pieces(const index_range& entries);
   void write();
 
   store& data_;

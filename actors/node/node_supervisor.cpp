@@ -25,21 +25,14 @@ namespace waybill {
 namespace {
 
 /// In the order in which they are started; they end in the opposite one.
-constexpr std::array roles{role::alarm_desk,
-                           role::extensions,
-                           role::storage_writer,
-                           role::storage_reader,
-                           role::auditor,
-                           role::onlooker,
-                           role::fetcher,
-                           role::figures_desk,
-                           role::coordinator,
-                           role::metadata,
-                           role::version_keeper,
-                           role::backup_service,
-                           role::partition_supervisor,
-                           role::links,
-                           role::session_supervisor};
+constexpr std::array roles{role::alarm_desk,     role::extensions,
+                           role::storage_writer, role::storage_reader,
+                           role::auditor,        role::onlooker,
+                           role::fetcher,        role::compactor,
+                           role::figures_desk,   role::coordinator,
+                           role::metadata,       role::version_keeper,
+                           role::backup_service, role::partition_supervisor,
+                           role::links,          role::session_supervisor};
 constexpr std::chrono::seconds stop_patience{30};
 constexpr std::uint64_t log_waiting_max = 10'000; ///< alarms that wait to be written
 

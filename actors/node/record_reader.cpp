@@ -2,6 +2,7 @@
 #include "actors/node/record_reader.hpp"
 
 #include "actors/node/browse_reader.hpp"
+#include "actors/node/offset_log.hpp"
 #include "actors/rules/delivery/sequence_table.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/kafka_header.hpp"
@@ -51,11 +52,12 @@ struct time_scan {
     if (!first)
       return first.error();
     offset_range rest{std::max(*first, stretch.offsets.first), stretch.offsets.end};
+    offset_log log{data, partition};
     while (rest.first < rest.end && !is_done()) {
       if (std::chrono::steady_clock::now() > deadline)
         return failure{ec::timed_out, "the search by time takes longer than "
                                       "storage.request-timeout allows; try again"};
-      const auto read = read_from(data, partition, rest.first, step_bytes);
+      const auto read = log.read(rest.first, step_bytes);
       if (!read || read->empty())
         return read ? result<void>{} : read.error();
       for (const auto& e : *read)

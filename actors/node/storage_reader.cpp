@@ -8,6 +8,7 @@
 #include "actors/node/lost_survey.hpp"
 #include "actors/node/record_reader.hpp"
 #include "actors/node/story_reader.hpp"
+#include "actors/rules/delivery/compaction_pass.hpp"
 #include "storage/model/assert.hpp"
 
 #include <deque>
@@ -58,6 +59,24 @@ struct storage_reader_state {
     if (!found)
       return to_error(found.error());
     return std::make_shared<const entries>(*std::move(found));
+  }
+
+  caf::result<entry_list> fetch(partition_id partition, log_index piece, message_offset from,
+                                std::uint64_t bytes) const {
+    auto found = unpack_piece(node->data->entry_at(partition, piece));
+    if (!found)
+      return to_error(found.error());
+    return std::make_shared<const entries>(entries_from(*std::move(found), from, bytes));
+  }
+
+  caf::result<compaction_step> compact(const compaction_job& job) const {
+    const store& data = *node->data;
+    auto step = job.pass->step({std::bind_front(read_from, std::cref(data), job.partition),
+                                std::bind_front(&store::entry_at, &data, job.partition)},
+                               job.now);
+    if (!step)
+      return to_error(step.error());
+    return *std::move(step);
   }
 
   caf::result<found_offset> find(partition_id partition, const time_search& request) {
@@ -173,18 +192,18 @@ struct storage_reader_state {
     return log_place{at, place.lacks_before->offsets, std::nullopt};
   }
 
-  caf::result<verify_result> verify(partition_id partition, message_offset offset,
-                                    const log_position& at) {
+  result<verify_result> verify_original(partition_id partition, message_offset offset,
+                                        const log_position& at) const {
     const auto& data = *node->data;
     const auto found = data.entry_at(partition, at.index);
     if (found && *found)
       return judge_receipt(**found, offset, at);
     if (!found && found.error().code != ec::damaged)
-      return to_error(found.error());
+      return found.error();
     // In this order: a checkpoint that is read later covers all entries dropped so far.
     const auto dropped = data.dropped(partition);
     if (!dropped)
-      return to_error(dropped.error());
+      return dropped.error();
     const bool was_dropped = std::ranges::any_of(dropped->ranges, [&](const dropped_range& each) {
       return each.entries.first <= at.index && at.index <= each.entries.last;
     });
@@ -192,13 +211,45 @@ struct storage_reader_state {
       return judge_unreadable(known_of(partition, at), offset, at, found.error().detail);
     const auto now = data.current(partition);
     if (!now)
-      return to_error(now.error());
+      return now.error();
     if (at.index > now->last.index)
       return verify_result{verify_finding::behind,
                            "the log ends at index " + std::to_string(now->last.index.value) +
                                ", before the receipt's " + std::to_string(at.index.value)};
     const auto epochs = now->checkpointed ? now->checkpointed->epochs : std::vector<epoch_begin>{};
     return judge_receipt(*dropped, epochs, offset, at);
+  }
+
+  /// Receipts come in the order of the log, so the runs of the last piece are kept.
+  std::pair<partition_id, piece_summary> verified_piece;
+  std::vector<log_place> verified_runs;
+
+  result<void> load_runs(partition_id partition, const piece_summary& piece) {
+    if (verified_piece == std::pair{partition, piece})
+      return {};
+    const auto runs = unpack_piece(node->data->entry_at(partition, piece.entry));
+    if (!runs)
+      return runs.error();
+    verified_piece = {partition, piece};
+    verified_runs.clear();
+    for (const auto& each : *runs)
+      verified_runs.push_back({position_of(each), offsets_of(each), std::nullopt});
+    return {};
+  }
+
+  caf::result<verify_result> verify(partition_id partition, message_offset offset,
+                                    const log_position& at) {
+    const auto pin = node->data->pin();
+    auto found = verify_original(partition, offset, at);
+    if (!found)
+      return to_error(found.error());
+    const auto pieces = node->data->pieces(partition);
+    const auto* const piece = piece_with(pieces, offset);
+    if (piece == nullptr)
+      return *std::move(found);
+    if (const auto loaded = load_runs(partition, *piece); !loaded)
+      return to_error(loaded.error());
+    return judge_compacted(*std::move(found), verified_runs, offset, at);
   }
 
   /// A person is waiting, so the answer comes in time, with the findings so far.
@@ -246,6 +297,9 @@ storage_reader(storage_reader_actor::stateful_pointer<storage_reader_state> self
       [&state](atom::find, partition_id id, const time_search& request) {
         return state.find(id, request);
       },
+      [&state](atom::fetch, partition_id id, log_index piece, message_offset from,
+               std::uint64_t bytes) { return state.fetch(id, piece, from, bytes); },
+      [&state](atom::tidy, const compaction_job& job) { return state.compact(job); },
       [&state](atom::replay, partition_id id, log_index from, std::uint64_t bytes) {
         return state.replay(id, from, bytes);
       },

@@ -6,8 +6,8 @@
 
 namespace waybill {
 
-/// @param which `role::storage_reader`, `role::onlooker`, `role::fetcher`, or `role::auditor`; the
-/// auditor also
+/// @param which `role::storage_reader`, `role::onlooker`, `role::fetcher`, `role::compactor`, or
+/// `role::auditor`; the auditor also
 ///   keeps the alarms for the lists of lost messages
 [[nodiscard]] storage_reader_actor
 spawn_storage_reader(caf::actor_system& system, context_ptr node,

@@ -1,6 +1,7 @@
 // Reads a log in pieces for a message's story, or to find the messages with a key.
 #include "actors/node/story_reader.hpp"
 
+#include "actors/node/offset_log.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/records_codec.hpp"
@@ -33,6 +34,19 @@ result<log_index> beginning_of(const store& data, partition_id partition, messag
   return failure{ec::damaged, "the message is missing: audit this partition at once"};
 }
 
+/// A piece has the message if its own entry was dropped.
+result<void> tell_carried(const store& data, const story_question& asked, log_index first,
+                          storyteller& teller) {
+  offset_log log{data, asked.partition};
+  if (piece_with(log.pieces(), asked.offset) == nullptr)
+    return {};
+  const auto carried = log.at(asked.offset);
+  if (!carried)
+    return carried.error();
+  const auto& run = carried->found;
+  return run && run->index < first ? teller.entry(*run) : result<void>{};
+}
+
 /// Adds the offsets of one entry's messages with this key, ascending.
 result<void> add_offsets_with(const std::string& key, const entry& e,
                               std::vector<message_offset>& to) {
@@ -48,6 +62,28 @@ result<void> add_offsets_with(const std::string& key, const entry& e,
   for (std::uint64_t i = 0; i < messages->size(); ++i)
     if ((*messages)[i].key == key)
       to.push_back(message_offset{e.first_offset.value + i});
+  return {};
+}
+
+/// Adds the carried messages with this key whose original entries were dropped.
+result<void> add_carried(offset_log& log, const dropped_books& dropped, const std::string& key,
+                         std::vector<message_offset>& to, walk_end until) {
+  for (const auto& piece : log.pieces()) {
+    if (is_late(until))
+      return failure{ec::timed_out, "the search takes longer than storage.request-timeout allows: "
+                                    "use `waybill browse --key`"};
+    const auto runs = log.unpack(piece);
+    if (!runs)
+      return runs.error();
+    for (const auto& e : *runs) {
+      const auto range = std::ranges::lower_bound(
+          dropped.ranges, e.index, {}, [](const dropped_range& each) { return each.entries.last; });
+      if (range == dropped.ranges.end() || range->entries.first > e.index)
+        continue;
+      if (auto added = add_offsets_with(key, e, to); !added)
+        return added;
+    }
+  }
   return {};
 }
 
@@ -79,6 +115,8 @@ result<message_story> read_story(const store& data, const story_question& asked,
   if (!first)
     return first.error();
   storyteller teller{asked};
+  if (const auto told = tell_carried(data, asked, *first, teller); !told)
+    return told.error();
   wall_time told_until{};
   for (auto next = *first; next <= asked.last && !teller.is_over();) {
     const auto piece = data.read(asked.partition, next, story_piece_bytes);
@@ -133,8 +171,12 @@ result<found_messages> find_messages(const store& data, partition_id partition, 
     found.reached = first;
     if (const auto reached = data.read(partition, first, 1); reached && !reached->empty())
       found.told_from = reached->front().stamped;
-    break;
+    return found;
   }
+  if (offset_log log{data, partition}; found.newest.size() < most)
+    if (const auto added = add_carried(log, *dropped, key, found.newest, until); !added)
+      return added.error();
+  std::ranges::sort(found.newest, std::greater{});
   return found;
 }
 

@@ -65,7 +65,9 @@ private:
 
   void send_to(const topic_view& found, const publish_request& batch) {
     const auto& transfer = rules_.order().what;
-    const auto& place = found.partitions.at(transfer.target.number);
+    if (transfer.target.number >= found.partitions.size())
+      return fail({ec::partition_offline, "this node has not heard yet that the topic has grown"});
+    const auto& place = found.partitions[transfer.target.number];
     if (!place.leader)
       return fail({ec::partition_offline, place.why.detail});
     target_ = place.leader;

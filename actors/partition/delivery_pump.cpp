@@ -44,7 +44,41 @@ void delivery_pump::keep_ahead(const std::vector<cached_entry_ptr>& read) {
   }
 }
 
+cached_entry_ptr delivery_pump::loaded_piece::run_from(message_offset offset) const {
+  const auto found = std::ranges::upper_bound(
+      runs, offset, {}, [](const auto& each) { return offsets_of(each->content).end; });
+  return found == runs.end() ? nullptr : *found;
+}
+
+void delivery_pump::keep_piece(const piece_summary& piece, std::vector<cached_entry_ptr> runs) {
+  constexpr std::size_t pieces_max = 16;
+  is_ahead_used_ = true;
+  if (std::ranges::find(pieces_, piece.entry, &loaded_piece::entry) != pieces_.end())
+    return;
+  for (; pieces_.size() >= pieces_max || piece_bytes_ > 2 * ahead_bytes_max; pieces_.pop_front())
+    piece_bytes_ -= pieces_.front().bytes;
+  auto& added =
+      pieces_.emplace_back(loaded_piece{piece.entry, std::move(runs), sizeof(loaded_piece)});
+  for (const auto& each : added.runs)
+    added.bytes += sizeof(cached_entry) + bytes_held_by(*each);
+  piece_bytes_ += added.bytes;
+}
+
+std::optional<message_offset> delivery_pump::gap_end(const piece_summary& piece,
+                                                     message_offset offset) {
+  if (piece.carried.count == 0)
+    return piece.offsets.end;
+  const auto loaded = std::ranges::find(pieces_, piece.entry, &loaded_piece::entry);
+  if (loaded == pieces_.end())
+    return std::nullopt;
+  is_ahead_used_ = true;
+  const auto run = loaded->run_from(offset);
+  return run ? std::max(offset, run->content.first_offset) : piece.offsets.end;
+}
+
 void delivery_pump::drop_ahead() {
+  pieces_.clear();
+  piece_bytes_ = 0;
   ahead_.clear();
   ahead_bytes_ = 0;
 }
@@ -68,6 +102,10 @@ cached_entry_ptr delivery_pump::find(message_offset offset) {
   auto found = cache_.find(partition_, offset);
   if (!found) {
     found = find_ahead(offset);
+    // A replaced piece comes first: its runs contain those of the later one, as originals do.
+    for (auto each = pieces_.begin(); !found && each != pieces_.end(); ++each)
+      if (auto run = each->run_from(offset); run && holds(*run, offset))
+        found = std::move(run);
     is_ahead_used_ = is_ahead_used_ || found != nullptr;
   }
   if (found) {

@@ -23,7 +23,12 @@ public:
   /// who lags does not push out what the others are about to get. The oldest go first beyond 4 MiB,
   /// and of one reading so much at most is kept, its first entry in any case.
   void keep_ahead(const std::vector<cached_entry_ptr>& read);
-  [[nodiscard]] std::uint64_t ahead_bytes() const { return ahead_bytes_; }
+  /// Likewise for all entries of a piece. The last few pieces are kept.
+  void keep_piece(const piece_summary& piece, std::vector<cached_entry_ptr> runs);
+  /// As `gap_lookup`, for an offset of that piece.
+  [[nodiscard]] std::optional<message_offset> gap_end(const piece_summary& piece,
+                                                      message_offset offset);
+  [[nodiscard]] std::uint64_t ahead_bytes() const { return ahead_bytes_ + piece_bytes_; }
   /// Whether one of these entries was read or looked up since the last call.
   [[nodiscard]] bool take_ahead_use() { return std::exchange(is_ahead_used_, false); }
   void drop_ahead();
@@ -57,6 +62,14 @@ private:
     std::vector<message_view> messages{}; ///< point into `plain`
   };
 
+  struct loaded_piece {
+    log_index entry;
+    std::vector<cached_entry_ptr> runs;
+    std::uint64_t bytes = 0;
+    /// The first that ends after the offset; null: none.
+    [[nodiscard]] cached_entry_ptr run_from(message_offset offset) const;
+  };
+
   [[nodiscard]] cached_entry_ptr find(message_offset offset);
   [[nodiscard]] cached_entry_ptr find_ahead(message_offset offset) const;
   /// The batch so that its messages can be read.
@@ -70,7 +83,8 @@ private:
   std::map<message_offset, cached_entry_ptr> held_; ///< of this round, by first offset
   decoded_batch decoded_;                           ///< of the last `view_of` in this round
   std::deque<cached_entry_ptr> ahead_;
-  std::uint64_t ahead_bytes_ = 0;
+  std::deque<loaded_piece> pieces_; ///< the oldest first
+  std::uint64_t ahead_bytes_ = 0, piece_bytes_ = 0;
   bool is_ahead_used_ = false;
 };
 

@@ -4,6 +4,7 @@
 
 #include "actors/partition/leading/drop_counter.hpp"
 #include "actors/partition/leading/fetch_host.hpp"
+#include "actors/partition/leading/layout_host.hpp"
 #include "actors/partition/leading/letter_herald.hpp"
 #include "actors/partition/leading/lookup_desk.hpp"
 #include "actors/partition/leading/message_feed.hpp"
@@ -35,7 +36,8 @@ leader_terms terms_of(const partition_leader_args& args) {
                      .is_clustered = args.node->cluster.is_clustered,
                      .pace = pace_of(args.node->cluster),
                      .restored = args.node->restored,
-                     .writes_markers = args.node->writes_markers};
+                     .writes_markers = args.node->writes_markers,
+                     .layout = args.layout};
   if (terms.is_clustered && args.partitions > 1)
     terms.broadcast_grace = args.node->cluster.broadcast_grace;
   for (const auto& each : args.peers)
@@ -46,7 +48,7 @@ leader_terms terms_of(const partition_leader_args& args) {
 partition_contents contents_of(leader& lead) {
   auto& state = lead.state();
   const auto& groups = state.groups();
-  const auto needed = groups.needed();
+  const auto needed = without(groups.needed(), offsets_in_pieces(groups.compaction()));
   partition_contents found;
   for (const auto& each : needed)
     found.messages += each.end.value - each.first.value;
@@ -55,6 +57,10 @@ partition_contents contents_of(leader& lead) {
   found.bytes = state.keeper().bytes_of(needed) +
                 state.keeper().bytes_of(groups.trash().messages()) +
                 found.dead_letters * state.keeper().message_bytes_mean();
+  for (const auto& each : groups.compaction().pieces) {
+    found.messages += each.carried.count;
+    found.bytes += each.stored_bytes;
+  }
   found.is_empty = found.messages + found.dead_letters == 0 && groups.trash().items().empty() &&
                    lead.log().next_offset() == state.next_offset();
   return found;
@@ -72,10 +78,17 @@ public:
               find_role<storage_writer_actor>(self->system(), role::storage_writer)),
         record_(self, *scope_.node, args.partition), replicas_(scope_, disk_, args),
         served_(terms_of(args), args.retention, scope_.node->bounds,
-                {{disk_, record_, replicas_}, scope_, clients_, feed_, transfers_, transfers_}) {
+                {{disk_, record_, replicas_},
+                 scope_,
+                 clients_,
+                 feed_,
+                 transfers_,
+                 transfers_,
+                 &layout_,
+                 &layout_}) {
     for (auto* const each : std::initializer_list<partition_observer*>{
              &clients_, &feed_, &alarms_, &gauges_, &transaction_alarms_, &figures_, &drops_,
-             &herald_, &policies_, &books_, &fetches_, this})
+             &herald_, &policies_, &books_, &fetches_, &layout_, this})
       served_.observe(*each);
   }
 
@@ -110,10 +123,6 @@ private:
                             [&](answer_to<T> answer) { (desk.*call)(with..., std::move(answer)); });
   }
 
-  void leads() override {
-    scope_.self->send(scope_.parent, atom::stored_v, scope_.partition, lead().leading());
-  }
-
   /// While the leader recovers, its supervisor has to say why nobody leads.
   void held_up(const std::string& why) override {
     if (!why.empty() && lead().is_recovering())
@@ -139,7 +148,9 @@ private:
   caf::result<partition_contents> contents_to_delete() {
     if (!lead().has_begun() || lead().is_recovering())
       return to_error({ec::partition_offline, lead().subject() + " is recovering; repeat"});
-    const auto found = contents_of(lead());
+    auto found = contents_of(lead());
+    if (served_.context().appended_count() > 0) // the deleting node may not know all partitions
+      found.is_empty = false;
     if (!found.is_empty)
       return found;
     return answer_surely<partition_contents>(
@@ -227,6 +238,7 @@ private:
   client_lines clients_{scope_};
   message_feed feed_{scope_, clients_, figures_, served_};
   transfer_lines transfers_{scope_, served_};
+  layout_host layout_{scope_, served_};
   // The rules.
   served_partition served_;
   // The parts that only a node has.
@@ -387,6 +399,10 @@ auto partition_leader_state::messages_of_nodes() {
       [this](atom::session) { return tell_committed(); },
       [this](atom::retain, const retention_settings& settings, std::uint32_t replicas) {
         set_topic(settings, replicas);
+      },
+      [this](atom::retain, const topic_layout& layout) { served_.set_layout(layout, now()); },
+      [this](atom::create, const parent_request& request) {
+        return by<parent_response>(served_.growth(now()), &growth_handler::answer_child, request);
       },
       [this](atom::tick) { lead().tick(now()); }, [this](atom::stop) { return stop(); });
 }

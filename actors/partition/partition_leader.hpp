@@ -27,6 +27,7 @@ struct partition_leader_args {
   /// What the former follower has applied; null: the log is read from the checkpoint on.
   snapshot_ptr applied;
   std::uint32_t partitions = 1; ///< of the topic
+  topic_layout layout{};
 };
 
 /// Promises the epoch, appends its start, applies what the log holds beyond the checkpoint, and

@@ -269,6 +269,9 @@ auto messages_of_own_node(supervisor& all) {
       [&all](atom::create, text name, const topic_wish& wish) {
         return by_desk<void>(all, all.desk, &topic_desk::create, name, wish);
       },
+      [&all](atom::create, const topic_growth& request) {
+        return by_desk<void>(all, all.desk, &topic_desk::grow, request);
+      },
       [&all](atom::retain, text name, const topic_update& change) {
         return by_desk<void>(all, all.desk, &topic_desk::set, name, change);
       },

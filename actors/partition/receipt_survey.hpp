@@ -20,6 +20,7 @@ struct receipt_survey {
   std::size_t left = 0; ///< replicas that were asked and have not answered
   std::function<void()> afterwards{};
   message_outcome transaction = message_outcome::plain; ///< told only with a proof
+  compaction_fate compaction = compaction_fate::none;   ///< likewise, of the first replica
 
   /// @param who the replica's place in `all`
   void take(std::size_t who, const result<verify_result>& found) {
@@ -30,6 +31,8 @@ struct receipt_survey {
     its.detail = found ? found->detail : found.error().detail;
     if (found && transaction == message_outcome::plain)
       transaction = found->transaction;
+    if (found && who == 0)
+      compaction = found->compaction;
     if (found)
       its.found = found->found;
     else if (found.error().code == ec::unknown_partition)
@@ -37,8 +40,10 @@ struct receipt_survey {
     if (--left > 0)
       return;
     auto verdict = judge(std::move(all));
-    if (verdict.found == verify_finding::in_log || verdict.found == verify_finding::dropped)
+    if (verdict.found == verify_finding::in_log || verdict.found == verify_finding::dropped) {
       verdict.transaction = transaction;
+      verdict.compaction = compaction;
+    }
     answer.deliver(std::move(verdict));
     if (afterwards)
       afterwards();

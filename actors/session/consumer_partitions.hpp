@@ -42,6 +42,7 @@ struct consumer_partitions {
   std::vector<chunks> waiting; ///< deliveries that came before every leader was joined
   std::uint64_t next_question = 1;
   bool opening = true, ending = false;
+  bool has_grown = false;              ///< the topic has more partitions than `places`
   std::optional<call_id> closing;      ///< the client's call that ends the session
   bool has_left = false;               ///< every leader has let the consumer go
   std::optional<failure> last_refusal; ///< of a leader
@@ -75,6 +76,16 @@ struct consumer_partitions {
     args.port->settled(what().subscription, partition, some.ranges());
   }
 
+  void add_places(std::size_t count) {
+    has_grown = false;
+    if (count <= places.size() || !shares)
+      return;
+    places.resize(count);
+    shares->add_partitions(count);
+    if (broadcast)
+      broadcast->add_partitions(count);
+  }
+
   void look_up_soon() {
     if (!looks_at)
       looks_at = now_of(*self).steady + look_up_pause;
@@ -100,6 +111,18 @@ struct consumer_partitions {
                     error == caf::sec::request_timeout)
                   tell(number, shares->share(number));
               });
+  }
+
+  /// The sending leader reports leases that ran out. Their deliveries still under way are void. The
+  /// leader sends nothing more until it knows that the client lives.
+  void ran_out(const std::vector<offset_range>& messages) {
+    const auto from = numbers.find(caf::actor_cast<caf::actor_addr>(self->current_sender()));
+    if (messages.empty() || from == numbers.end())
+      return;
+    release(from->second, messages);
+    args.port->settled(what().subscription, from->second, messages);
+    lapsed.insert(from->second);
+    args.port->deliver(what().subscription, {}); // empty, but the client must answer
   }
 
   /// The client has spoken, so tell the leaders where its leases ran out that it lives.

@@ -95,6 +95,7 @@ struct consumer_session_state : consumer_partitions {
     request.credit_messages = share.messages;
     request.credit_bytes = share.bytes;
     request.lease_min = lease;
+    request.routed_by = static_cast<std::uint32_t>(places.size());
     request.is_sole = what().is_sole && !is_paused;
     if (broadcast)
       broadcast->prepare(number, request, now_of(*self).steady);
@@ -241,18 +242,6 @@ struct consumer_session_state : consumer_partitions {
     arm_tick();
   }
 
-  /// The sending leader reports leases that ran out. Their deliveries still under way are void. The
-  /// leader sends nothing more until it knows that the client lives.
-  void ran_out(const std::vector<offset_range>& messages) {
-    const auto from = numbers.find(caf::actor_cast<caf::actor_addr>(self->current_sender()));
-    if (messages.empty() || from == numbers.end())
-      return;
-    release(from->second, messages);
-    args.port->settled(what().subscription, from->second, messages);
-    lapsed.insert(from->second);
-    args.port->deliver(what().subscription, {}); // empty, but the client must answer
-  }
-
   // ---- Credit -----------------------------------------------------------------------------------
 
   void credit(call_id call, std::uint32_t messages, std::uint64_t bytes) {
@@ -382,7 +371,7 @@ struct consumer_session_state : consumer_partitions {
   /// Looks up the partitions without a leader, as long as there are any. Even a partition with a
   /// damaged copy may get another leader.
   void look_up_lost() {
-    if (ending || numbers.size() == places.size())
+    if (ending || (numbers.size() == places.size() && !has_grown))
       return;
     look_up_topic(
         self, args.node, what().topic, [this](const topic_ptr& found, const failure* why) {
@@ -392,11 +381,13 @@ struct consumer_session_state : consumer_partitions {
             for (const auto& each : found->partitions)
               if (is_known_elsewhere(each))
                 return give_up(each.why);
+          if (found)
+            add_places(found->partitions.size());
           for (std::uint32_t number = 0; found && number < places.size(); ++number)
             if (!places[number].leader && found->partitions[number].leader)
               join(number, found->partitions[number].leader);
-          if (numbers.size() == places.size())
-            return;
+          if (numbers.size() == places.size() && !has_grown)
+            return arm_tick();
           const bool hurries = broadcast && broadcast->is_incomplete();
           const backoff pauses{look_up_again,
                                hurries ? broadcast_look_up_pause_max : look_up_pause_max};
@@ -488,6 +479,10 @@ consumer_session(consumer_session_actor::stateful_pointer<consumer_session_state
       },
       [&state](atom::close, call_id call) { state.close(call); },
       [&state](atom::vanished) { state.vanish(); },
+      [&state](atom::changed, topic_id which) {
+        state.has_grown |= which == state.topic;
+        state.look_up_lost();
+      },
       [&state](atom::tick) { state.tick(); },
   };
 }

@@ -106,4 +106,51 @@ std::optional<failure> bad_opening(const open_producer_call& request, const node
   return std::nullopt;
 }
 
+std::optional<failure> beyond_limits(const shared_bytes& batch, std::size_t unanswered,
+                                     const net_limits& limits) {
+  if (unanswered >= limits.in_flight_max)
+    return failure{
+        ec::overloaded,
+        "this producer has reached the number of unconfirmed batches that net.in-flight-max (" +
+            std::to_string(limits.in_flight_max) + ") allows"};
+  if (batch.size() > limits.batch_bytes_max)
+    return failure{ec::batch_too_large, "the batch has " + std::to_string(batch.size()) +
+                                            " bytes, more than net.batch-bytes-max (" +
+                                            std::to_string(limits.batch_bytes_max) +
+                                            ") allows: send smaller batches"};
+  return std::nullopt;
+}
+
+std::uint32_t first_count_of(const topic_view& topic) {
+  return topic.earlier_counts.empty() ? static_cast<std::uint32_t>(topic.partitions.size())
+                                      : topic.earlier_counts.front();
+}
+
+/// The first partitions differ if the name came during a growth. The lowest count holds.
+std::optional<failure> pin_count(producer_info& answer, const open_producer_call& request) {
+  const auto count = answer.pinned = static_cast<std::uint32_t>(answer.partitions.size());
+  if (!request.partitions.empty() || request.named == naming::drawn || request.is_for_parts ||
+      request.name == kafka_producer)
+    return std::nullopt;
+  std::optional<std::uint32_t> lowest, closed;
+  for (std::uint32_t number = 0; number < answer.first_count; ++number)
+    if (const auto& each = answer.partitions[number]; each.why.code != ec::none)
+      closed = number;
+    else
+      lowest =
+          std::min(lowest.value_or(UINT32_MAX), std::max(each.first_count, answer.first_count));
+  if (lowest > count)
+    return failure{ec::partition_offline,
+                   "topic \"" + request.topic + "\" has just grown; try again"};
+  if (count == answer.first_count)
+    return std::nullopt;
+  answer.pinned = closed && lowest != answer.first_count ? 0 : lowest.value_or(0);
+  if (request.knows_growth)
+    return std::nullopt;
+  if (answer.pinned == 0)
+    return without_leader(request.topic, closed.value_or(0));
+  answer.partitions.resize(answer.pinned);
+  return std::nullopt;
+}
+
 } // namespace waybill

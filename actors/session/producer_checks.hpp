@@ -2,6 +2,7 @@
 #pragma once
 
 #include "actors/context.hpp"
+#include "actors/messages.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "actors/session/user_id_check.hpp"
 #include "storage/model/compression.hpp"
@@ -78,5 +79,15 @@ bad_prepare(const node_context& node, const std::string& topic, durability confi
     weight += sizeof each + each.headers.size() * sizeof each.headers.front();
   return weight;
 }
+
+/// @param unanswered the producer's earlier batches
+[[nodiscard]] std::optional<failure>
+beyond_limits(const shared_bytes& batch, std::size_t unanswered, const net_limits& limits);
+
+[[nodiscard]] std::uint32_t first_count_of(const topic_view& topic);
+/// Sets `pinned`, so that a caller who numbers its batches repeats them in the same partitions.
+/// @returns why the opening has to be repeated
+[[nodiscard]] std::optional<failure> pin_count(producer_info& answer,
+                                               const open_producer_call& request);
 
 } // namespace waybill

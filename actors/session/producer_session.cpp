@@ -33,7 +33,7 @@ struct producer_session_state {
   producer_session_args args;
   topic_id topic;
   durability confirms = durability::replicated;
-  key_partitioner partitioner = key_partitioner::fnv1a;
+  producer_info info; ///< until the opening is answered
   std::vector<place> places;
   leader_watch watch;
   struct asked {
@@ -91,7 +91,8 @@ struct producer_session_state {
   void open_everywhere(const topic_view& found) {
     topic = found.id;
     confirms = found.confirms;
-    partitioner = found.kafka.partitioner;
+    info = {{}, topic, found.kafka.partitioner};
+    info.first_count = first_count_of(found);
     places.resize(found.partitions.size());
     if (is_kafka())
       intake.emplace(*args.node, topic, args.producer.sender);
@@ -214,13 +215,14 @@ struct producer_session_state {
       ++settled_once;
     if (!opening || settled_once < places.size() || !std::ranges::all_of(places, is_settled))
       return;
-    opening = false;
-    producer_info answer{{}, topic, partitioner};
     for (const auto& each : places)
-      answer.partitions.push_back({each.told.last,
-                                   each.is_asked_for ? each.closed : failure{ec::none, {}},
-                                   each.told.since});
-    args.port->opened(args.opening, caf::actor_cast<caf::actor>(self), std::move(answer));
+      info.partitions.push_back({each.told.last,
+                                 each.is_asked_for ? each.closed : failure{ec::none, {}},
+                                 each.told.since, each.told.first_count});
+    if (const auto why = pin_count(info, args.producer))
+      return refuse(*why);
+    opening = false;
+    args.port->opened(args.opening, caf::actor_cast<caf::actor>(self), std::move(info));
   }
 
   [[nodiscard]] static bool is_closed(const place& p) { return p.closed.code != ec::none; }
@@ -246,17 +248,7 @@ struct producer_session_state {
                      partition_text(topic_name(), partition) + " has no leader now; try again"};
     if (is_kafka() && places[partition].leader.node() != self->node())
       return failure{ec::partition_offline, "another node leads the partition; send it there"};
-    if (unanswered.size() >= limits.in_flight_max && !args.producer.is_for_parts)
-      return failure{
-          ec::overloaded,
-          "this producer has reached the number of unconfirmed batches that net.in-flight-max (" +
-              std::to_string(limits.in_flight_max) + ") allows"};
-    if (batch.size() > limits.batch_bytes_max)
-      return failure{ec::batch_too_large, "the batch has " + std::to_string(batch.size()) +
-                                              " bytes, more than net.batch-bytes-max (" +
-                                              std::to_string(limits.batch_bytes_max) +
-                                              ") allows: send smaller batches"};
-    return std::nullopt;
+    return beyond_limits(batch, args.producer.is_for_parts ? 0 : unanswered.size(), limits);
   }
 
   void turn_away(call_id call, const failure& why) const {
@@ -264,10 +256,10 @@ struct producer_session_state {
     args.port->respond(call, why);
   }
 
-  void publish(call_id call, std::uint32_t partition, batch_number number, batch_number previous,
-               shared_bytes batch, batch_kind kind) {
+  void publish(call_id call, routed_batch sent) {
+    auto& [partition, number, previous, batch, is_prepared, routed_by] = sent;
     auto why = refusal(partition, batch);
-    if (!why && kind == batch_kind::prepared)
+    if (!why && is_prepared)
       why = bad_prepare(*args.node, topic_name(), confirms);
     if (why)
       return turn_away(call, *why);
@@ -278,21 +270,20 @@ struct producer_session_state {
     }
     const auto opened = places[partition].told.opened;
     publish_request request{next_question++, args.producer.name, opened, number, previous};
-    request.is_prepared = kind == batch_kind::prepared;
-    check_and_forward(call, partition, std::move(request), std::move(batch));
+    check_and_forward(call, std::move(request), std::move(sent));
   }
 
-  void write_part(call_id call, std::uint32_t partition, const transaction_id& id,
-                  shared_bytes batch) {
-    if (const auto why = refusal(partition, batch))
+  void write_part(call_id call, const transaction_id& id, routed_batch sent) {
+    if (const auto why = refusal(sent.partition, sent.bytes))
       return turn_away(call, not_applied(*why));
     publish_request request{next_question++, to_string(id), {id.home.topic.value}, {}, {}};
-    request.is_prepared = true;
-    check_and_forward(call, partition, std::move(request), std::move(batch));
+    check_and_forward(call, std::move(request), std::move(sent));
   }
 
-  void check_and_forward(call_id call, std::uint32_t partition, publish_request&& request,
-                         shared_bytes batch) {
+  void check_and_forward(call_id call, publish_request&& request, routed_batch sent) {
+    auto& batch = sent.bytes;
+    request.is_prepared = sent.is_prepared;
+    request.routed_by = sent.routed_by;
     const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     if (const auto fine = complete_request(request, batch, limits, args.producer); !fine)
       return turn_away(call, fine.error());
@@ -302,7 +293,7 @@ struct producer_session_state {
                        {ec::overloaded,
                         "the batches that are waiting for the " + interceptor->title() +
                             " have reached what net.connection-bytes-max allows; try again later"});
-    forward({call, partition, request.messages}, std::move(request), std::move(batch));
+    forward({call, sent.partition, request.messages}, std::move(request), std::move(batch));
   }
 
   void admit_waiting() {
@@ -448,8 +439,8 @@ struct producer_session_state {
 
   void count(const publish_outcome& outcome, const asked& what) const {
     auto& figures = *args.node->figures;
-    if (outcome.why.code != ec::none)
-      ++figures.refused[static_cast<std::size_t>(outcome.why.code)];
+    if (const auto code = outcome.why.code; code != ec::none)
+      figures.refused[static_cast<std::size_t>(code)] += code == ec::partitions_changed ? 0 : 1;
     else
       figures.confirmed(
           topic_name(), what.partition, outcome.first,
@@ -589,14 +580,18 @@ producer_session(producer_session_actor::stateful_pointer<producer_session_state
       [&state](atom::published, publish_outcomes& outcomes) { state.published(outcomes); },
       [&state](atom::publish, call_id call, std::uint32_t partition, batch_number number,
                batch_number previous, shared_bytes& batch) {
-        state.publish(call, partition, number, previous, std::move(batch), batch_kind::plain);
+        state.publish(call, {partition, number, previous, std::move(batch)});
       },
       [&state](atom::prepare, call_id call, std::uint32_t partition, batch_number number,
                batch_number previous, shared_bytes& batch) {
-        state.publish(call, partition, number, previous, std::move(batch), batch_kind::prepared);
+        state.publish(call, {partition, number, previous, std::move(batch), true});
       },
-      [&state](atom::prepare, call_id call, std::uint32_t partition, const transaction_id& id,
-               shared_bytes& batch) { state.write_part(call, partition, id, std::move(batch)); },
+      [&state](atom::publish, call_id call, routed_batch& sent) {
+        state.publish(call, std::move(sent));
+      },
+      [&state](atom::prepare, call_id call, const transaction_id& id, routed_batch& sent) {
+        state.write_part(call, id, std::move(sent));
+      },
       [&state](atom::close, call_id call) { state.close(call); },
       [self](atom::vanished) { self->quit(); },
       [&state](atom::tick) { state.look_up(); },

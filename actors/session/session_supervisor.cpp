@@ -26,6 +26,7 @@ struct session_supervisor_state {
     call_id opening;
     ec failed; ///< the client's error if the session fails; a new session helps
     std::optional<counted_one> counted{};
+    bool is_consumer = false;
   };
 
   session_supervisor_actor::stateful_pointer<session_supervisor_state> self;
@@ -84,8 +85,16 @@ struct session_supervisor_state {
       return;
     // Differs from the ids of other processes, which the partition's state may still name.
     const consumer_id id{node->process.value + ++consumers};
-    watch(spawn_consumer_session(self->system(), {node, port, call, what, id}), port, call)
-        .counted.emplace(node->figures->consumers);
+    auto& added =
+        watch(spawn_consumer_session(self->system(), {node, port, call, what, id}), port, call);
+    added.counted.emplace(node->figures->consumers);
+    added.is_consumer = true;
+  }
+
+  void topic_grew(topic_id which) const {
+    for (const auto& [address, each] : children)
+      if (each.is_consumer)
+        caf::anon_send(each.session, atom::changed_v, which);
   }
 
   void session_down(const caf::down_msg& down) {
@@ -141,6 +150,7 @@ session_supervisor(session_supervisor_actor::stateful_pointer<session_supervisor
                const open_producer_call& what) { state.open(port, call, what); },
       [&state](atom::subscribe, const session_port_ptr& port, call_id call,
                const subscribe_call& what) { state.subscribe(port, call, what); },
+      [&state](atom::changed, topic_id which) { state.topic_grew(which); },
       [&state](atom::tick) { state.stop_anyway(); },
       [&state](atom::stop) { return state.stop(); },
   };

@@ -104,30 +104,34 @@ argument_list common_topic_arguments(topic_change& r) {
     r.retention.trash = text == "default" ? default_trash : parse_duration(text);
     return r.retention.trash.has_value();
   };
-  return {{"allow_single_replica", flag,
-           "Allow a single replica in a cluster; its data is lost with its node",
-           &r.kept.allow_single_replica},
-          argument{"keep", duration, "Minimum retention: keep settled messages this long",
-                   &r.retention.keep}
-              .within(keep_durations),
-          {"retain_age", duration, "Maximum retention: delete older messages, even if unread",
-           &r.retention.age},
-          {"retain_bytes", size,
-           "Maximum size per partition, such as 10GB: delete the oldest messages, even if unread",
-           &r.retention.bytes},
-          argument{"trash", position,
-                   "How long discarded messages, and the topic once deleted, can be restored; 0 "
-                   "turns the trash off, and default is the nodes' trash.keep"}
-              .parsed_by(set_trash, "a duration such as 12h, 0, or default")
-              .as_option("--trash", "DURATION"),
-          {"fetch_ignores_times", flag,
-           "Give Kafka's consumers delayed and expired messages like any others",
-           &r.kafka.fetch_ignores_times},
-          argument{"kafka_configs", pairs,
-                   "Store a config for Kafka's clients to see, without any effect; an empty value "
-                   "removes it"}
-              .parsed_by(add_config, "NAME=VALUE, with a name of a-z A-Z 0-9 . _ -")
-              .as_option("--kafka-config", "NAME=VALUE")};
+  return {
+      {"allow_single_replica", flag,
+       "Allow a single replica in a cluster; its data is lost with its node",
+       &r.kept.allow_single_replica},
+      argument{"keep", duration, "Minimum retention: keep settled messages this long",
+               &r.retention.keep}
+          .within(keep_durations),
+      {"retain_age", duration, "Maximum retention: delete older messages, even if unread",
+       &r.retention.age},
+      {"retain_bytes", size,
+       "Maximum size per partition, such as 10GB: delete the oldest messages, even if unread",
+       &r.retention.bytes},
+      argument{"trash", position,
+               "How long discarded messages, and the topic once deleted, can be restored; 0 "
+               "turns the trash off, and default is the nodes' trash.keep"}
+          .parsed_by(set_trash, "a duration such as 12h, 0, or default")
+          .as_option("--trash", "DURATION"),
+      {"compact", flag,
+       "Keep the last message of each key, and remove older ones once every group has read them",
+       &r.compact},
+      {"fetch_ignores_times", flag,
+       "Give Kafka's consumers delayed and expired messages like any others",
+       &r.kafka.fetch_ignores_times},
+      argument{"kafka_configs", pairs,
+               "Set a config of Kafka's, such as delete.retention.ms; those of retention are only "
+               "stored. An empty value removes it"}
+          .parsed_by(add_config, "NAME=VALUE, with a name of a-z A-Z 0-9 . _ -")
+          .as_option("--kafka-config", "NAME=VALUE")};
 }
 
 argument_list common_token_arguments(token_wish& r) {
@@ -141,20 +145,13 @@ argument_list common_token_arguments(token_wish& r) {
 
 } // namespace
 
-kafka_topic_options kafka_options_of(const topic_request& request) {
-  auto configs = request.kafka.configs;
-  std::erase_if(configs, [](const auto& each) { return each.second.empty(); });
-  return {request.partitioner.value_or(key_partitioner::fnv1a),
-          request.kafka.fetch_ignores_times.value_or(false), std::move(configs)};
-}
-
 argument_list create_topic_arguments(topic_request& r) {
   using enum value_type;
   return argument_list{
-             argument{"partitions", count,
-                      "Number of partitions, the units of ordering and parallelism; cannot be "
-                      "changed later",
-                      &r.partitions}
+             argument{
+                 "partitions", count,
+                 "Number of partitions, the units of ordering and parallelism; can only grow later",
+                 &r.partitions}
                  .within(partition_counts)
                  .by_default(std::to_string(r.partitions))
                  .as_option("-p,--partitions"),
@@ -180,10 +177,26 @@ argument_list create_topic_arguments(topic_request& r) {
 }
 
 argument_list set_topic_arguments(topic_change& r) {
-  return argument_list{replicas_argument(
-             r.kept.replicas,
-             "Replicas per partition. New replicas catch up and join, and extra ones are removed. "
-             "Cannot be less than the topic's minimum of in-sync replicas")} +
+  return argument_list{
+             replicas_argument(r.kept.replicas,
+                               "Replicas per partition. New replicas catch up and join, and extra "
+                               "ones are removed. "
+                               "Cannot be less than the topic's minimum of in-sync replicas"),
+             argument{"partitions", value_type::count,
+                      "A higher number of partitions; with an ordered group, a multiple of the "
+                      "present one",
+                      &r.growth.partitions}
+                 .within(partition_counts)
+                 .as_option("-p,--partitions"),
+             argument{"break_order", value_type::flag,
+                      "Allow any higher number, although ordered groups may then get a key's "
+                      "messages out of order",
+                      &r.growth.break_order},
+             argument{"grace", value_type::duration,
+                      "How long ordered groups wait in new partitions, if Kafka's or AMQP's "
+                      "producers have to change over",
+                      &r.growth.grace}
+                 .by_default("30s")} +
          common_topic_arguments(r);
 }
 
@@ -476,7 +489,7 @@ argument_list adopt_arguments(adoption_wish& r) {
 argument_list finalize_arguments(finalize_options& r) {
   return {dry_run_argument(r.dry_run, "Run the checks and the audit; change nothing"),
           argument{"allow_deletions", value_type::flag,
-                   "Convert AMQP policies also if a queue can delete more messages by that",
+                   "Go on also if queues can delete more messages, or topics begin to be compacted",
                    &r.allow_deletions}
               .as_option("--yes")};
 }

@@ -1,6 +1,8 @@
 // Writes topics and partitions as JSON, and changes them.
 #include "net/admin/topics.hpp"
 
+#include "net/admin/requests.hpp"
+
 #include <algorithm>
 #include <tuple>
 
@@ -22,9 +24,11 @@ WAYBILL_TABLE(created_topic, "CreateTopicAnswer", "",
 struct changed_topic {
   const topic_info* topic = nullptr;
   bool takes_early = false;
+  std::size_t partitions = 0;
 };
 WAYBILL_TABLE(changed_topic, "SetTopicAnswer", "",
               {WAYBILL_JSON(topic, "*").only("topic retention replicas"),
+               WAYBILL_JSON(partitions, "partitions"),
                WAYBILL_JSON(takes_early, "taken_before_their_time",
                             "Retention by age deletes messages before they are due")});
 
@@ -76,7 +80,7 @@ json created_json(const topic_info& topic) {
 }
 
 json changed_json(const topic_info& topic) {
-  return json_of(changed_topic{&topic, takes_early(topic)});
+  return json_of(changed_topic{&topic, takes_early(topic), topic.partitions.size()});
 }
 
 void sort_backlog(std::vector<backlog_line>& lines) {
@@ -90,7 +94,43 @@ void sort_backlog(std::vector<backlog_line>& lines) {
 
 json backlog_json(const backlog_line& line) { return json_of(line); }
 
-topic_info change_topic(admin_api& depot, const std::string& name, const topic_change& change) {
+kafka_topic_options kafka_options_of(const topic_request& request) {
+  auto configs = request.kafka.configs;
+  std::erase_if(configs, [](const auto& each) { return each.second.empty(); });
+  return {request.partitioner.value_or(key_partitioner::fnv1a),
+          request.kafka.fetch_ignores_times.value_or(false), std::move(configs)};
+}
+
+void expand_compact(topic_change& change, const retention_change& before) {
+  const auto compacts = std::exchange(change.compact, std::nullopt);
+  if (!compacts)
+    return;
+  const auto age = change.retention.age.value_or(before.age.value_or(milliseconds{0}));
+  const bool deletes =
+      age.count() > 0 || change.retention.bytes.value_or(before.bytes.value_or(0)) > 0;
+  change.kafka.configs["cleanup.policy"] = !*compacts ? "delete"
+                                           : deletes  ? "compact,delete"
+                                                      : "compact";
+  if (*compacts && !change.retention.keep)
+    change.retention.keep = age.count() > 0 ? age : std::chrono::days{36'500};
+}
+
+std::vector<std::uint32_t> partitions_of_key(const topic_info& topic, std::string_view key) {
+  auto counts = topic.earlier_counts;
+  counts.push_back(static_cast<std::uint32_t>(topic.partitions.size()));
+  std::vector<std::uint32_t> found;
+  for (auto each = counts.rbegin(); each != counts.rend(); ++each)
+    if (const auto number = partition_of_key(key, *each, topic.kafka.partitioner);
+        std::ranges::count(found, number) == 0)
+      found.push_back(number);
+  return found;
+}
+
+topic_info change_topic(admin_api& depot, const std::string& name, topic_change change) {
+  if (change.compact)
+    expand_compact(change, depot.describe_topic(name).retention);
+  if (change.growth.partitions > 0)
+    depot.grow_topic(name, change.growth);
   if (change.sets_kafka_options())
     depot.set_kafka_options(name, change.kafka);
   if (change.kept.replicas > 0)

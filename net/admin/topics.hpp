@@ -39,6 +39,8 @@ struct topic_change {
   retention_change retention;
   replication_choice kept; ///< `replicas` 0: unchanged
   kafka_topic_change kafka{};
+  growth_options growth{};       ///< `partitions` 0: unchanged
+  std::optional<bool> compact{}; ///< see `expand_compact`
   [[nodiscard]] bool sets_kafka_options() const {
     return kafka.fetch_ignores_times || !kafka.configs.empty();
   }
@@ -46,12 +48,18 @@ struct topic_change {
     return retention.keep || retention.age || retention.bytes || retention.trash;
   }
   [[nodiscard]] bool is_empty() const {
-    return !sets_retention() && !sets_kafka_options() && kept.replicas == 0;
+    return !sets_retention() && !sets_kafka_options() && kept.replicas == 0 &&
+           growth.partitions == 0 && !compact;
   }
 };
+/// Turns `compact` into `cleanup.policy`, and into a `keep` that lasts, unless that is given.
+void expand_compact(topic_change& change, const retention_change& before = {});
+/// The partitions that a key has had in the topic, the current one first.
+[[nodiscard]] std::vector<std::uint32_t> partitions_of_key(const topic_info& topic,
+                                                           std::string_view key);
 /// @returns the topic afterwards
 [[nodiscard]] topic_info change_topic(admin_api& depot, const std::string& name,
-                                      const topic_change& change);
+                                      topic_change change);
 [[nodiscard]] json delete_topic(admin_api& depot, const std::string& name, disposal how);
 /// @throws client_error `unknown_partition`
 [[nodiscard]] partition_info find_partition(admin_api& depot, const std::string& name,

@@ -2,6 +2,7 @@
 #include "net/admin/tracing.hpp"
 
 #include "net/admin/text.hpp"
+#include "net/admin/topics.hpp"
 
 #include <cstdio>
 #include <map>
@@ -212,12 +213,14 @@ bool find_key(admin_api& depot, const key_wish& wish, const key_progress& goes_o
   };
   const auto topic = depot.describe_topic(wish.topic);
   const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
-  const auto usual = partition_of_key(wish.key, partitions, topic.kafka.partitioner);
-  if (is_in(usual))
-    return true;
+  const auto usual = partitions_of_key(topic, wish.key);
   bool is_found = false;
+  for (const auto each : usual)
+    is_found = is_in(each) || is_found;
+  if (is_found)
+    return true;
   for (std::uint32_t each = 0; each < partitions; ++each)
-    is_found = (each != usual && is_in(each)) || is_found;
+    is_found = (std::ranges::count(usual, each) == 0 && is_in(each)) || is_found;
   return is_found;
 }
 

@@ -33,6 +33,7 @@ struct finalized_cluster {
   std::uint64_t converted_policies = 0;
   std::vector<conversion_change> policy_changes{};
   std::vector<unconverted_policy> unconverted_policies{};
+  std::vector<std::string> compacted_topics{};
 };
 WAYBILL_TABLE(
     finalized_cluster, "ClusterFinalized", "",
@@ -47,6 +48,8 @@ WAYBILL_TABLE(
                      "The queues and exchanges that this changes"),
         WAYBILL_JSON(unconverted_policies, "unconverted_policies",
                      "They keep the rules of 0.2.0 until they are set again"),
+        WAYBILL_JSON(compacted_topics, "compacted_topics",
+                     "They were kept whole, and begin to shrink"),
     });
 
 /// A node of 0.2.0 lists only the names of releases, and 0.1.0 announces none.
@@ -99,6 +102,25 @@ std::vector<conversion_change> risks_of(const policy_conversion& plan,
   return risks;
 }
 
+/// Adds the topics with `cleanup.policy=compact` to `accepted`, and asks about the new ones.
+void accept_compaction(admin_api& cluster, const finalize_options& options,
+                       std::vector<std::string>& accepted) {
+  std::vector<std::string> topics;
+  for (const auto& each : cluster.list_topics())
+    if (is_compacted(each.kafka) && std::ranges::count(accepted, each.name) == 0)
+      topics.push_back(each.name);
+  accepted.insert(accepted.end(), topics.begin(), topics.end());
+  if (topics.empty() || options.dry_run || options.allow_deletions ||
+      (options.confirm_compaction && options.confirm_compaction(topics)))
+    return;
+  throw client_error{{ec::not_allowed,
+                      "topic " + topics.front() +
+                          (topics.size() > 1 ? " and " + counted(topics.size() - 1, "other") : "") +
+                          " would begin to be compacted, so nothing was changed: a dry run lists "
+                          "them; keep one whole with `waybill topic set TOPIC --compact=false`, or "
+                          "allow it with --yes (over HTTP: allow_deletions)"}};
+}
+
 [[noreturn]] void refuse_risks(const std::vector<conversion_change>& risks, const char* state) {
   const auto& first = risks.front();
   throw client_error{
@@ -145,10 +167,15 @@ json finalize_cluster(admin_api& cluster, const finalize_options& options,
   if (const auto risks = risks_of(plan, {});
       asks && !risks.empty() && !(options.confirm && options.confirm(risks)))
     refuse_risks(risks, "nothing was changed");
+  const bool compacts = was < cluster_version_0_3 && target >= cluster_version_0_3;
+  if (compacts)
+    accept_compaction(cluster, options, outcome.compacted_topics);
   std::optional<audit_verdict> verdict;
   if (was < target)
     outcome.audit = &verdict.emplace(audit_every_replica(cluster, hooks));
   if (was < target && !options.dry_run) {
+    if (compacts) // the audit may have taken long
+      accept_compaction(cluster, options, outcome.compacted_topics);
     cluster.finalize();
     outcome.cluster_version = target;
   }

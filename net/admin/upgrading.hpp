@@ -13,6 +13,8 @@ struct finalize_options {
   bool allow_deletions = false; ///< by the queues and exchanges whose policies change
   /// Otherwise it is asked about those that can delete more, before anything is changed.
   std::function<bool(const std::vector<conversion_change>&)> confirm{};
+  /// Likewise, about the topics whose `cleanup.policy` begins to have an effect.
+  std::function<bool(const std::vector<std::string>&)> confirm_compaction{};
 };
 
 /// Raises the cluster's version to the highest that its nodes can run, and then gives the policies

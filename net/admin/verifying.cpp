@@ -11,6 +11,9 @@ namespace waybill::admin {
 namespace {
 
 receipt_verdict in_words_of(const verification& v) {
+  if (v.compaction != compaction_fate::none)
+    return {v.compaction == compaction_fate::carried ? "carried" : "superseded", v.detail, true,
+            v.replicas, v.transaction};
   switch (v.found) {
   case verdict::in_log:
     return {"in-log", v.detail, true, v.replicas, v.transaction};
@@ -32,19 +35,20 @@ std::string transaction_in(const receipt_verdict& found) {
 
 } // namespace
 
-WAYBILL_TABLE(receipt_verdict, "", "",
-              {
-                  WAYBILL_JSON(verdict, "verdict")
-                      .one_of("in-log dropped different lost unknown no-receipt not-asked"),
-                  WAYBILL_JSON(detail, "detail"),
-                  WAYBILL_OMITTED(good),
-                  WAYBILL_JSON(replicas, "replicas"),
-                  WAYBILL_OMITTED(transaction),
-                  model::computed<transaction_in>("transaction",
-                                                  "Absent for a plain or committed message")
-                      .one_of(model::transaction_states)
-                      .or_absent(),
-              });
+WAYBILL_TABLE(
+    receipt_verdict, "", "",
+    {
+        WAYBILL_JSON(verdict, "verdict")
+            .one_of(
+                "in-log dropped different lost unknown no-receipt not-asked carried superseded"),
+        WAYBILL_JSON(detail, "detail"),
+        WAYBILL_OMITTED(good),
+        WAYBILL_JSON(replicas, "replicas"),
+        WAYBILL_OMITTED(transaction),
+        model::computed<transaction_in>("transaction", "Absent for a plain or committed message")
+            .one_of(model::transaction_states)
+            .or_absent(),
+    });
 
 WAYBILL_TABLE(verified_receipt, "ReceiptVerdict", "",
               {WAYBILL_JSON(receipt, "receipt"), WAYBILL_JSON(found, "*")});

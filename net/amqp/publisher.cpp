@@ -85,7 +85,11 @@ std::uint32_t partition_in(const bound_topic& topic, std::string_view key, std::
 
 const plain_topic* publisher::known_topic(std::string_view name) const {
   const auto found = topics_.find(name);
-  return found == topics_.end() ? nullptr : &found->second;
+  if (found == topics_.end())
+    return nullptr;
+  auto& [queue, partitions, partitioner] = found->second;
+  partitions = bridge_.node().partitions_of(queue->topic_number, partitions);
+  return &found->second;
 }
 
 std::optional<std::string> publisher::add_bound_topics(route& to) const {

@@ -65,7 +65,7 @@ private:
   const home_loop& at_home_;
   catalog& records_;
   queue_desk& queues_;
-  std::map<std::string, plain_topic, std::less<>> topics_;
+  mutable std::map<std::string, plain_topic, std::less<>> topics_; ///< their counts follow a growth
   frontend::appender out_;
   memory_publisher to_memory_;
 };

@@ -49,7 +49,8 @@ const std::map<ec, meaning>& meanings() {
       {ec::under_way, {409, "The dead letter is being redriven"}},
       {ec::in_doubt, {409, "It is unknown whether the dead letter has arrived"}},
       {ec::already_decided, {409, "The transaction has the opposite outcome"}},
-      {ec::queue_full, {429, "The group is full"}}};
+      {ec::queue_full, {429, "The group is full"}},
+      {ec::partitions_changed, {503, "The topic has more partitions now"}}};
   return all;
 }
 

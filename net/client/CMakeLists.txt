@@ -1,7 +1,7 @@
 # The client library: KJ, OpenSSL and the nouns, no CAF.
 add_library(waybill_client STATIC
   core.cpp link.cpp traffic.cpp node_links.cpp wire_values.cpp batch.cpp local_queue.cpp
-  kept_messages.cpp producer.cpp producer_decisions.cpp producer_face.cpp producer_lanes.cpp producer_opening.cpp producer_ways.cpp
+  kept_messages.cpp producer.cpp producer_decisions.cpp producer_face.cpp producer_growth.cpp producer_lanes.cpp producer_opening.cpp producer_ways.cpp
   consumer.cpp consumer_credit.cpp consumer_subscription.cpp consumer_settling.cpp consumer_ways.cpp
   consume.cpp consumer_idle.cpp consumer_take.cpp waiting.cpp
   client.cpp own_books.cpp replace_file.cpp admin.cpp admin_call.cpp alarm_teller.cpp dead_letters.cpp receipts.cpp

@@ -133,6 +133,10 @@ void admin_api::set_topic(const std::string& name, const retention_change& chang
     ask(*this, model::set_topic_request{name, change});
 }
 
+void admin_api::grow_topic(const std::string& name, const growth_options& growth) {
+  ask(*this, model::grow_topic_request{name, growth});
+}
+
 void admin_api::set_kafka_options(const std::string& name, const kafka_topic_change& change) {
   ask(*this, model::set_kafka_options_request{name, change});
 }

@@ -52,6 +52,9 @@ public:
                     const kafka_topic_options& kafka = {});
   void set_topic(const std::string& name, const retention_change& change);
   void set_kafka_options(const std::string& name, const kafka_topic_change& change);
+  /// Adds partitions, and returns when they have leaders. The present count changes nothing.
+  /// @throws client_error `bad_argument`: it is lower; `rejected`: it would break a group's order
+  void grow_topic(const std::string& name, const growth_options& growth);
   /// Sets how many replicas each partition should have. Returns when the count and the chosen nodes
   /// are recorded; `describe_topic` shows the progress.
   /// @param allow_single else one replica is refused in a cluster

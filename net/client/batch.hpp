@@ -45,6 +45,7 @@ struct outgoing_batch {
 
   batch_number number; ///< given at the first send (or by the caller), and never changed
   batch_number previous;
+  std::uint32_t routed_by = 0; ///< the partition count that it is sent with; 0: none
   bool was_sent = false;
   std::uint32_t sends = 0;        ///< all sends
   std::uint32_t open_ends = 0;    ///< sends not surely refused: the batch may have been taken

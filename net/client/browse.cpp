@@ -105,6 +105,7 @@ public:
         break;
       }
       if (what_.follow && clock::now() - looked_ >= pause_) {
+        follow_growth(merge);
         merge.open_again();
         looked_ = clock::now();
       }
@@ -126,6 +127,7 @@ private:
 
   void find_partitions() {
     const auto partitions = from_.describe_topic(topic_).partitions;
+    count_ = static_cast<std::uint32_t>(partitions.size());
     if (what_.partition && *what_.partition >= partitions.size())
       throw client_error{{ec::unknown_partition, "topic " + topic_ + " has partitions 0 to " +
                                                      std::to_string(partitions.size() - 1) +
@@ -138,6 +140,18 @@ private:
       else
         lanes_.push_back({each.number, first_question(each.number), {}, {}, {}});
     }
+  }
+
+  /// Added partitions are read from their start.
+  void follow_growth(time_merge<browsed_message>& merge) {
+    if (what_.partition || clock::now() - counted_ < 5 * pause_)
+      return;
+    for (const auto& each : from_.describe_topic(topic_).partitions)
+      if (each.number == count_ && each.state == "leading") {
+        lanes_.push_back({count_++, {.key = what_.key, .filter = what_.filter}, {}, {}, {}});
+        merge.add_lane();
+      }
+    counted_ = clock::now();
   }
 
   [[nodiscard]] browse_question first_question(std::uint32_t partition) const {
@@ -272,6 +286,8 @@ private:
   const std::string& topic_;
   const browse_options& what_;
   std::vector<lane> lanes_;
+  std::uint32_t count_ = 0; ///< of the topic's partitions
+  clock::time_point counted_ = clock::now();
   std::uint32_t look_bytes_ = 0;
   milliseconds pause_{};
   clock::time_point looked_{}; ///< the last look for new messages

@@ -120,6 +120,10 @@ struct producer_options {
   bool ends_at_failure = false;
   /// Once a stop is requested, `client::producer` waits no longer, and throws `stopping`.
   std::stop_token stop_opening{};
+  /// For `send_numbered` in a topic that grows. False: a name keeps the partition count of its
+  /// first opening. True: it has the current count, and the next growth ends it with
+  /// `partitions_changed`.
+  bool follows_growth = false;
 };
 
 /// A message's state when its producer is closed.
@@ -190,7 +194,10 @@ public:
   [[nodiscard]] std::vector<std::uint64_t> known_since() const;
   /// Another one if the topic is deleted and made again. 0: the node is older than this call.
   [[nodiscard]] std::uint64_t topic_id() const;
+  /// For `send_numbered`: see `producer_options::follows_growth`. It never changes.
   [[nodiscard]] std::uint32_t partitions() const;
+  /// The count that the topic was created with.
+  [[nodiscard]] std::uint32_t first_partitions() const;
   /// The topic's, for `partition_of_key`.
   [[nodiscard]] key_partitioner partitioner() const;
   /// Sends lingering batches; returns when every message and decision so far is confirmed or given

@@ -108,7 +108,8 @@ std::optional<failure> producer::impl::objection(const outgoing_message& m,
   if (m.partition && *m.partition >= lanes_.size())
     return failure{ec::unknown_partition,
                    "topic '" + topic_ + "' has " + std::to_string(lanes_.size()) +
-                       " partitions: there is no partition " + std::to_string(*m.partition)};
+                       " partitions: there is no partition " + std::to_string(*m.partition) +
+                       "; if it was added since, open the producer again"};
   return client_parts::objection_to_message(m, bytes, limits_);
 }
 
@@ -158,7 +159,7 @@ std::uint32_t producer::impl::choose_partition(const outgoing_message& m) {
   if (m.partition)
     return *m.partition;
   if (!m.key.empty())
-    return partition_of_key(m.key, static_cast<std::uint32_t>(lanes_.size()), partitioner_);
+    return lane_of_key(m.key);
   return keyless_;
 }
 
@@ -368,6 +369,10 @@ producer::impl::numbered_objection(std::uint32_t partition, batch_number number,
   if (messages.empty() || number == batch_number{} || numbering_ == numbering::ours)
     return failure{ec::bad_argument, "a numbered batch needs messages, a number above 0, and a "
                                      "producer that sends only numbered batches"};
+  if (!has_pinned_count_)
+    return failure{ec::partition_offline,
+                   "a partition of topic '" + topic_ +
+                       "' had no leader when this producer was opened: open it again"};
   if (number <= lanes_[partition].given_last)
     return failure{ec::bad_argument,
                    "batch numbers must increase: " + std::to_string(number.value) + " came after " +

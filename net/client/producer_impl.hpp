@@ -76,6 +76,7 @@ struct producer::impl final : std::enable_shared_from_this<impl> {
   [[nodiscard]] std::vector<std::uint64_t> known_since() const { return first_since_; }
   [[nodiscard]] std::uint64_t first_topic_id() const { return first_topic_id_; }
   [[nodiscard]] key_partitioner partitioner() const { return partitioner_; }
+  [[nodiscard]] std::uint32_t first_partitions() const { return first_count_; }
   [[nodiscard]] std::uint32_t partitions() const {
     return static_cast<std::uint32_t>(first_last_.size());
   }
@@ -129,6 +130,7 @@ private:
     std::size_t sealed_messages = 0;  ///< of the last batch; the next is likely to hold as many
     std::size_t waiting_messages = 0; ///< not confirmed yet, those of `open` included
     batch_number given_last;          ///< the highest number that the caller gave
+    std::uint32_t routed_by = 0;      ///< the partition count of all its batches
     // The loop's.
     std::deque<batch_handle> queue; ///< unconfirmed, in order
     std::size_t next = 0;           ///< queue[0 .. next) are under way in this opening
@@ -218,7 +220,6 @@ private:
   void leave_node(lane& l, const way_handle& over, const failure& why);
   void rewind(lane& l, std::size_t from, steady_time when);
   void confirm(const batch_handle& b, wire::PublishOutcome::Ok::Reader ok);
-  void told_elsewhere(lane& l);
   void retry_or_give_up(lane& l, const batch_handle& b, steady_time when);
   void give_up(lane& l, const batch_handle& b, failure why);
   void settle_late(const batch_handle& b, failure why);
@@ -227,6 +228,14 @@ private:
   static std::optional<std::size_t> place_of(const lane& l, const batch_handle& b);
   [[nodiscard]] failure expired_failure(const client_parts::outgoing_batch& b) const;
   [[nodiscard]] steady_time next_wake(steady_time linger_due, steady_time now) const;
+
+  // producer_growth.cpp
+  [[nodiscard]] std::uint32_t lane_of_key(std::string_view key) const;
+  void add_lanes(std::uint32_t count);
+  void pin_count(wire::OpenProducerOutcome::Ok::Reader ok);
+  void follow_growth(const batch_handle& refused, const failure& why);
+  void reroute(std::uint32_t partition);
+  void divide(client_parts::outgoing_batch& whole);
 
   // producer_decisions.cpp: the loop
   [[nodiscard]] std::optional<failure> decision_objection(const receipt& prepared) const;
@@ -251,6 +260,8 @@ private:
   void leave(const way& w);
   void leave_all();
   void close(lane& l);
+  void reopen(lane& l);
+  void told_elsewhere(lane& l);
   [[nodiscard]] way_handle any_way() const;
   [[nodiscard]] way_handle way_for(const lane& l) const;
   void look_for_leader(lane& l);
@@ -278,7 +289,6 @@ private:
   void resume_lane(std::uint32_t partition, batch_number told, batch_number confirmed,
                    bool was_forgotten);
   void open_refused(const opening& asked, const failure& why, bool retry);
-  void reopen(lane& l);
   void fail_all(const failure& why);
   /// Under the lock: takes no more batches. @returns the failure of all the others
   failure stop_taking();
@@ -310,7 +320,9 @@ private:
   std::mutex numbered_; ///< of `submit_numbered`; taken before `mutex_`
   mutable std::mutex mutex_;
   std::condition_variable changed_;
-  std::vector<lane> lanes_; ///< made at the first opening, never more or fewer
+  std::vector<lane> lanes_;           ///< only the answer to an opening adds some
+  std::vector<std::uint32_t> counts_; ///< that `lanes_` has had
+  std::uint32_t first_count_ = 0;     ///< the topic's
   std::vector<last_batch> first_last_;
   std::vector<std::uint64_t> first_since_;
   std::uint64_t first_topic_id_ = 0;
@@ -318,6 +330,7 @@ private:
   std::vector<std::uint32_t> touched_; ///< lanes with something new for the loop
   std::vector<std::uint32_t> filling_; ///< lanes that may have an open batch
   bool pump_posted_ = false;
+  bool has_pinned_count_ = true; ///< else numbered batches might go to other partitions than before
   steady_time pumps_by_ = steady_time::max(); ///< the loop looks by then, without being woken
   numbering numbering_ = numbering::undecided;
   std::uint32_t keyless_ = 0; ///< the partition whose turn it is

@@ -38,6 +38,7 @@ milliseconds gather_max(const producer_options& o) {
 template <class Params>
 void write_batch(Params& to, const outgoing_batch& b, std::size_t size) {
   to.setPartition(b.partition);
+  to.setRoutedBy(b.routed_by);
   to.setNumber(b.number.value);
   to.setPrevious(b.previous.value);
   auto bytes = to.initBatch(static_cast<unsigned>(size));
@@ -254,6 +255,7 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   if (!b->was_sent)
     compress(*b);
   b->was_sent = true;
+  b->routed_by = b->is_numbered && !options_.follows_growth ? 0 : l.routed_by;
   b->sent_at = now;
   b->current_send = ++sends_;
   ++b->sends;
@@ -336,14 +338,6 @@ void producer::impl::answered(const batch_handle& b, std::uint64_t send_id,
     turned_down(b, refusal.why, refusal.retry);
 }
 
-/// The lane's node forwards its batches to another leader.
-void producer::impl::told_elsewhere(lane& l) {
-  if (l.to_leader && l.to_leader != l.over)
-    return; // the lane is moving there already
-  l.is_elsewhere = true;
-  find_leaders();
-}
-
 void producer::impl::confirm(const batch_handle& b, wire::PublishOutcome::Ok::Reader ok) {
   auto& l = lanes_[b->partition];
   set_leaderless(b->partition, false);
@@ -392,6 +386,8 @@ void producer::impl::turned_down(const batch_handle& b, const failure& why, bool
   b->last_error = why;
   if (ends_the_producer(why.code)) {
     fail_all(why);
+  } else if (why.code == ec::partitions_changed) {
+    follow_growth(b, why);
   } else if (why.code == ec::unknown_producer) {
     rewind(l, 0, now + look_again);
     reopen(l);

@@ -99,6 +99,7 @@ void producer::impl::ask_to_open(opening what) {
       {retry.attempt_timeout, retry.delivery_timeout, core_->options.call_timeout, wait_told_max});
   auto request = asked->over->net->session().openProducerWithinRequest();
   request.setWaitMs(static_cast<std::uint32_t>(shortest.count() / 3));
+  request.setKnowsGrowth(true);
   send_opening(kj::mv(request), asked, retry.attempt_timeout);
 }
 
@@ -165,7 +166,11 @@ void producer::impl::opened(const opening& asked, wire::OpenProducerOutcome::Rea
       return open_again(asked);
     if (refusal.why.code == ec::unreachable && asked.over->net)
       asked.over->net->try_others(refusal.why.detail);
-    open_refused(asked, refusal.why, refusal.retry || retry_can_help(refusal.why.code));
+    // A node may hear of a growth later than this producer.
+    const bool is_behind =
+        refusal.why.code == ec::unknown_partition && lanes_.size() > first_count_;
+    open_refused(asked, refusal.why,
+                 is_behind || refusal.retry || retry_can_help(refusal.why.code));
     return;
   }
   if (outcome.which() != wire::OpenProducerOutcome::OK) {
@@ -177,7 +182,8 @@ void producer::impl::opened(const opening& asked, wire::OpenProducerOutcome::Rea
   const auto ok = outcome.getOk();
   const auto last = ok.getLast();
   bool is_sane = last.size() > 0 && last.size() <= partitions_max &&
-                 (!is_ready_ || last.size() >= lanes_.size());
+                 (!is_ready_ || last.size() >= first_count_) &&
+                 (asked.lanes.empty() || asked.lanes.rbegin()->first < last.size());
   for (const auto told : last)
     is_sane = is_sane && told <= number_max;
   if (!is_sane)
@@ -211,7 +217,7 @@ void producer::impl::first_opened(const opening& asked, wire::OpenProducerOutcom
   const auto known_since = ok.getSince();
   const auto messages = ok.getLastMessages();
   const std::lock_guard lock{mutex_};
-  lanes_.resize(last.size());
+  add_lanes(last.size());
   for (const auto each : ok.getOutOfService())
     if (each.getPartition() < lanes_.size())
       not_open_at_first(each.getPartition(), client_parts::to_failure(each.getError()).why);
@@ -229,6 +235,7 @@ void producer::impl::first_opened(const opening& asked, wire::OpenProducerOutcom
     l.was_open = true;
     l.earlier = l.known;
   }
+  pin_count(ok);
   first_topic_id_ = ok.getTopicId();
   partitioner_ = static_cast<key_partitioner>(ok.getPartitioner());
   core_->known.saw_topic(topic_, first_topic_id_);
@@ -249,6 +256,9 @@ void producer::impl::not_open_at_first(std::uint32_t partition, const failure& w
 
 void producer::impl::lanes_opened(const opening& asked, wire::OpenProducerOutcome::Ok::Reader ok) {
   const auto last = ok.getLast(), known_since = ok.getSince();
+  if (const std::lock_guard lock{mutex_};
+      numbering_ == numbering::ours && ok.getTopicId() == first_topic_id_)
+    add_lanes(last.size());
   std::map<std::uint32_t, failure> closed;
   for (const auto each : ok.getOutOfService())
     closed.emplace(each.getPartition(), client_parts::to_failure(each.getError()).why);
@@ -289,12 +299,6 @@ void producer::impl::lanes_opened(const opening& asked, wire::OpenProducerOutcom
     resume_lane(partition, batch_number{last[partition]}, asked.lanes.at(partition),
                 asked.was_forgotten || (before != 0 && since != 0 && since != before));
   }
-}
-
-/// Sends nothing to this partition until a node has told its last batch again.
-void producer::impl::reopen(lane& l) {
-  close(l);
-  pump_soon();
 }
 
 /// The partition has no leader, or the way to the leader failed.

@@ -109,6 +109,12 @@ void producer::impl::close(lane& l) {
   rewind(l, 0, {});
 }
 
+/// Sends nothing to this partition until a node has told its last batch again.
+void producer::impl::reopen(lane& l) {
+  close(l);
+  pump_soon();
+}
+
 /// Leaves a way to a single node. The client's own connection reconnects by itself.
 void producer::impl::leave(const way& w) {
   const auto found =
@@ -159,6 +165,14 @@ void producer::impl::look_for_leader(lane& l) {
   l.is_elsewhere = true;
   set_leaderless(static_cast<std::uint32_t>(&l - lanes_.data()), true);
   find_at_ = std::min(find_at_, steady_clock::now() + find_pause_searching);
+  find_leaders();
+}
+
+/// The lane's node forwards its batches to another leader.
+void producer::impl::told_elsewhere(lane& l) {
+  if (l.to_leader && l.to_leader != l.over)
+    return; // the lane is moving there already
+  l.is_elsewhere = true;
   find_leaders();
 }
 

@@ -86,7 +86,9 @@ std::vector<std::optional<verification>> admin_api::verify_all(std::span<const r
   found.ask(ends);
   for (const auto& [place, its] : entries) {
     const auto &first = found[its.front()], &last = found[its.back()];
-    const bool all_there = proves(first) && proves(last) && first->found == last->found;
+    const bool all_there = proves(first) && proves(last) && first->found == last->found &&
+                           first->compaction == compaction_fate::none &&
+                           last->compaction == compaction_fate::none;
     for (std::size_t i = 1; i + 1 < its.size(); ++i)
       if (all_there)
         found[its[i]] = first;

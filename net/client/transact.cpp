@@ -16,7 +16,8 @@ constexpr std::size_t transaction_batch_words = (1U << 20) / sizeof(capnp::word)
 
 /// Full queues and disks are left to the caller.
 bool is_transient(const failure& why) {
-  return is_searching(why) || why.code == ec::overloaded || why.code == ec::timed_out;
+  return is_searching(why) || why.code == ec::partitions_changed || why.code == ec::overloaded ||
+         why.code == ec::timed_out;
 }
 
 class transaction_run {
@@ -31,7 +32,7 @@ public:
     for (bool has_refreshed = false; outcome.state == transaction_state::rolled_back;) {
       const auto code = outcome.why.code;
       const bool may_be_stale = code == ec::unknown_topic || code == ec::unknown_partition;
-      if (may_be_stale)
+      if (may_be_stale || code == ec::partitions_changed)
         cache_.forget_topics();
       const bool may_help =
           may_be_stale ? !std::exchange(has_refreshed, true) : is_transient(outcome.why);
@@ -135,7 +136,7 @@ private:
         !contents_[at].waits.admits(wait)) {
       at = contents_.size();
       contents_.emplace_back();
-      request_.batches.push_back({output.topic, topic.id, partition});
+      request_.batches.push_back({output.topic, topic.id, partition, {}, topic.partitions});
     }
     contents_[at].messages.push_back(&m);
     contents_[at].words += words;

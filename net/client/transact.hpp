@@ -60,6 +60,7 @@ struct transaction_attempt {
     std::uint64_t topic_id = 0;
     std::uint32_t partition = 0;
     std::string bytes{};
+    std::uint32_t routed_by = 0;
   };
   const transaction_acks& acks;
   transaction_options options;

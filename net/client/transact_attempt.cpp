@@ -21,6 +21,7 @@ void write_transaction(wire::Transaction::Builder to, const transaction_attempt&
     batches[i].setTopic(each.topic);
     batches[i].setTopicId(each.topic_id);
     batches[i].setPartition(each.partition);
+    batches[i].setRoutedBy(each.routed_by);
     batches[i].setBatch(kj::arrayPtr(each.bytes.data(), each.bytes.size()).asBytes());
   }
 }

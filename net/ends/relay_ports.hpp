@@ -128,6 +128,7 @@ struct opened_topic {
   topic_id id{};
   std::vector<opened_partition> partitions{};
   key_partitioner partitioner = key_partitioner::fnv1a;
+  std::uint32_t first_count = 0; ///< of partitions, before the topic has grown; 0: as now
 };
 
 /// A note as the broker's answer names it.

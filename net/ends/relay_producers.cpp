@@ -34,7 +34,8 @@ result<producer> open_producer(client& depot, const std::string& topic, producer
 result<opened_topic> facts_of(const producer& opened) {
   const auto last = opened.last_batches();
   const auto since = opened.known_since();
-  opened_topic facts{topic_id{opened.topic_id()}, {}, opened.partitioner()};
+  opened_topic facts{
+      topic_id{opened.topic_id()}, {}, opened.partitioner(), opened.first_partitions()};
   if (facts.id == topic_id{})
     return failure{ec::version_unsupported, "the node is too old for an outbox: upgrade it"};
   for (std::size_t p = 0; p < last.size(); ++p)
@@ -57,6 +58,7 @@ void client_producers::open(ticket opening, const std::string& topic, const std:
   openers_[opening] = std::jthread{[this, opening, topic, name](const std::stop_token& stop) {
     auto options = options_for(name);
     options.stop_opening = stop;
+    options.follows_growth = true;
     auto outcome = std::make_shared<result<producer>>(open_producer(depot_, topic, options));
     post_([this, opening, outcome](relay_rules& rules, instant now) {
       take_opened(opening, *outcome, rules, now);

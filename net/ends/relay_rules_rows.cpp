@@ -50,6 +50,8 @@ void term_work::take(const row_head& row, instant now) {
     return t->behind.add(row.id);
   const auto partitions = static_cast<std::uint32_t>(t->lanes.size());
   if (row.part && (*row.part < 0 || *row.part >= partitions)) {
+    if (*row.part > 0 && checks_growth(*t, now))
+      return t->behind.add(row.id);
     hold_key(*t, row);
     return hold_row(row.id, "refused (unknown_partition): the topic has " +
                                 std::to_string(partitions) + " partitions, and no number " +
@@ -66,6 +68,17 @@ void term_work::take(const row_head& row, instant now) {
   l->queue.push_back({row.id, row.bytes + row_bytes_extra, row.wait});
   taken_.insert(row.id);
   ++queued_;
+}
+
+/// Only a new opening tells whether the topic has grown. @returns whether one will follow
+bool term_work::checks_growth(topic_work& t, instant now) {
+  if (std::exchange(t.count_in_check, 0) == t.lanes.size())
+    t.count_holds_until = now + limits_.pause_min;
+  if (now < t.count_holds_until)
+    return false;
+  t.count_in_check = t.lanes.size();
+  close(t);
+  return true;
 }
 
 /// Whole batches go round, as a producer's do.

@@ -139,8 +139,9 @@ private:
     std::vector<lane> lanes{};
     key_partitioner partitioner = key_partitioner::fnv1a;
     passed_over behind{};
-    std::size_t keyless = 0; ///< the lane whose turn it is
-    instant asked{}, open_at{}, used{};
+    std::size_t keyless = 0;        ///< the lane whose turn it is
+    std::size_t count_in_check = 0; ///< of partitions, when a row named a higher one
+    instant asked{}, open_at{}, used{}, count_holds_until{};
     milliseconds pause{0};
     std::uint64_t batch_bytes_max = 0;
     std::optional<row_id> keys_held_from{};
@@ -159,6 +160,8 @@ private:
   void confirm_first(const std::string& log, log_notes& notes);
   void hold_in_doubt(const std::string& log, log_notes& notes, const std::string& why);
   void narrow(topic_work& t, lane& l);
+  void route_anew(topic_work& t, std::uint32_t first_count);
+  bool checks_growth(topic_work& t, instant now);
   [[nodiscard]] milliseconds longer(milliseconds pause) const;
   [[nodiscard]] bool is_moving(const lane& l, instant now) const;
   [[nodiscard]] static bool has_rows(const topic_work& t);

@@ -187,6 +187,24 @@ void term_work::opened(ticket opening, const result<opened_topic>& outcome, inst
   for (std::uint32_t p = 0; p < t.lanes.size(); ++p)
     if (t.lanes[p].is_open)
       reconcile(name, t, p, outcome->partitions[p].last);
+  if (outcome->first_count > 0 && outcome->first_count < t.lanes.size())
+    route_anew(t, outcome->first_count);
+}
+
+/// An open note may be older than the topic's last growth, so its rows are noted anew. Until that
+/// can be done, the partitions wait that may have inherited its keys.
+void term_work::route_anew(topic_work& t, std::uint32_t first_count) {
+  std::set<std::size_t> waiting;
+  for (std::size_t p = 0; p < t.lanes.size(); ++p) {
+    auto& l = t.lanes[p];
+    if (l.is_open && !l.notes->open.empty())
+      narrow(t, l);
+    if (l.behind.from)
+      t.behind.add(*l.behind.from);
+    if (!l.notes->open.empty())
+      waiting.insert(p % first_count);
+    l.is_open = l.is_open && !waiting.contains(p % first_count);
+  }
 }
 
 bool term_work::finds_restore(const std::string& name, const opened_topic& told) {

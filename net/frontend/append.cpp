@@ -155,8 +155,10 @@ private:
     if (const auto wait = client_.charge_published(size_of(content)); wait.count() > 0)
       what->answer_at = client_.on().now() + wait;
     auto& out = client_.on().shared_appender();
-    const partition_id where{
-        to.id, transfer_partition(content.key, turns_++, to.partitions, to.partitioner)};
+    const partition_id where{to.id,
+                             transfer_partition(content.key, turns_++,
+                                                client_.node().partitions_of(to.id, to.partitions),
+                                                to.partitioner)};
     auto* writer = out.find(where);
     if (!writer)
       writer = &out.add(where, what->topic, std::bind_front(fail_for_deleted_topic, what->topic));

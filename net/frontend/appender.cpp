@@ -56,7 +56,7 @@ void partition_writer::flush() {
     WAYBILL_ASSERT(session_->is_open()); // a lane is open only while its session is
     const lent_thread here{next->batch.size()};
     session_->publish(
-        where_.number, next->number, next->previous, next->batch,
+        {where_.number, next->number, next->previous, next->batch},
         [this, number = next->number](session_answer&& answer) { answered(number, answer); });
   }
   is_starved_ = is_denied && memory_.bytes() == 0; // else its next answer brings it here again

@@ -129,8 +129,9 @@ void client_context::check_quota(const call_ptr& call) {
       return;
     auto count = call->partitions->total();
     for (const auto& each : topics ? *topics : resolved_list{})
-      count +=
-          allows(record->grants, {need::kind::manage, each->name}) ? each->partitions.size() : 0;
+      if (allows(record->grants, {need::kind::manage, each->name}) &&
+          !(call->terms.grows_topic && each->name == call->terms.needs.front().topic))
+        count += each->partitions.size();
     if (topics && count <= most)
       return self->send(call);
     const auto why =
@@ -140,7 +141,8 @@ void client_context::check_quota(const call_ptr& call) {
                               " partitions, and the limit is " + std::to_string(most) +
                               " (users.partitions-max, or `waybill user set " + record->name +
                               " --limit partitions=N`)"};
-    call->line->answered(&why);
+    if (call->line)
+      call->line->answered(&why);
     call->then(not_applied(why));
   };
   options_.admin->ask(model::resolve_topics_request{}, counted);
@@ -148,7 +150,7 @@ void client_context::check_quota(const call_ptr& call) {
 
 void client_context::send(const call_ptr& call) {
   admin_request request{call->request, as_caller(), nullptr, call->terms.inline_bytes};
-  if (call->terms.deletes_topic) {
+  if (call->terms.deletes_topic || call->terms.grows_topic) {
     topic_deletion deletion{.by = asker_name()};
     node().save_queue(call->terms.needs.front().topic, deletion);
     request.deletion = std::make_shared<const topic_deletion>(std::move(deletion));

@@ -63,4 +63,8 @@ void node_services::log_access_once(const access_event& event) {
     access.log->note(event);
 }
 
+std::uint32_t node_services::partitions_of(topic_id topic, std::uint32_t known) const {
+  return std::max(known, context_->grown.count_of(topic));
+}
+
 } // namespace waybill::frontend

@@ -85,6 +85,8 @@ public:
   [[nodiscard]] bool is_single_node() const;
   [[nodiscard]] bool is_development() const;
   [[nodiscard]] bool is_coordinator_up() const;
+  /// The topic's partition count, given one that it has had.
+  [[nodiscard]] std::uint32_t partitions_of(topic_id topic, std::uint32_t known) const;
   [[nodiscard]] bool is_disk_full() const;
   [[nodiscard]] const std::string& data_dir() const;
   [[nodiscard]] const store& data() const;

@@ -75,14 +75,16 @@ void producer::publish(numbered_batch batch, callback<result<publish_outcome>> t
                            "memory.bytes-max allows; try again later",
                            request_effect::not_applied, failure_remedy::wait},
                           std::move(answered));
-  if (const auto wait = client_->charge_published(is_open() ? bytes.size() : 0); wait.count() > 0)
+  if (const auto wait = client_->charge_published(is_open() && !batch.is_probe ? bytes.size() : 0);
+      wait.count() > 0)
     sent->answer_at = client_->on().now() + wait;
   std::optional<lent_thread> here;
   // A compressed batch may unpack to megabytes.
   if (!(is_kafka_ ? kafka::has_compression(bytes) : is_compressed(bytes)))
     here.emplace(bytes.size());
-  std::invoke(batch.is_prepared ? &session::prepare : &session::publish, *session_, batch.partition,
-              batch.number, batch.previous, std::move(batch.bytes), std::move(answered));
+  session_->publish({batch.partition, batch.number, batch.previous, std::move(batch.bytes),
+                     batch.is_prepared, batch.routed_by},
+                    std::move(answered));
 }
 
 void producer::close(std::function<void()> then) {

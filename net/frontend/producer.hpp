@@ -17,8 +17,10 @@ struct producer_options {
 struct numbered_batch {
   std::uint32_t partition = 0;
   batch_number number, previous;
-  shared_bytes bytes;       ///< `batch_with_room` saves a copy
-  bool is_prepared = false; ///< it names a transaction for each message
+  shared_bytes bytes;          ///< `batch_with_room` saves a copy
+  bool is_prepared = false;    ///< it names a transaction for each message
+  std::uint32_t routed_by = 0; ///< as in `publish_request`
+  bool is_probe = false; ///< its count is outdated, so it only looks for a duplicate, free of quota
 };
 
 /// Destroying it drops the pending callbacks. Their batches may still be committed.

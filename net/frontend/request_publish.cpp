@@ -41,6 +41,10 @@ std::optional<failure> record_answer(request_batch& batch, const result<publish_
     batch.confirmed = *answer;
     return std::nullopt;
   }
+  if (why.code == ec::partitions_changed) {
+    batch.is_outdated = true;
+    return std::nullopt;
+  }
   batch.may_be_stored |= why.effect == request_effect::unknown;
   return why;
 }
@@ -149,30 +153,93 @@ private:
     const auto& topic = *recent_->topic;
     if (request_.repeats == deduplication::none)
       return partition_with_leader(topic, scope_.next_partition++);
-    return partition_of_key(request_.producer, static_cast<std::uint32_t>(topic.partitions.size()));
+    return partition_of_key(request_.producer, count_);
+  }
+
+  /// A partition may get another batch of the request for each count, so each has its own name.
+  [[nodiscard]] std::string producer_name() const {
+    if (request_.repeats == deduplication::none || count_ == recent_->topic->counts.front())
+      return request_.producer;
+    const auto suffix = ".of-" + std::to_string(count_);
+    const auto hash = hash_of(request_.producer + suffix);
+    if (request_.repeats == deduplication::by_key)
+      return request_producer_of(hash);
+    return request_.producer.substr(0, 96) + "." + to_string(hash).substr(0, 16) + suffix;
   }
 
   // ---- Sending
 
+  /// A request that may be a repeat goes through all counts that the topic has had. Under each, a
+  /// batch is either stored, or refused for good and left to the next.
+  task<std::optional<failure>> send_request() {
+    count_ = 0;
+    stored_.clear();
+    for (auto pause = request_retries.first;;) {
+      const auto counts = recent_->topic->counts;
+      const auto next = std::ranges::upper_bound(counts, count_);
+      std::optional<failure> why;
+      if (next != counts.end()) {
+        count_ = request_.repeats == deduplication::none ? counts.back() : *next;
+        why = co_await send_by_count();
+        if (count_ == counts.back() && std::ranges::none_of(batches_, &request_batch::is_outdated))
+          co_return why;
+      } else if (on_.now() + pause >= deadline_) {
+        why = {ec::partitions_changed,
+               "the topic has grown, and this node has not heard of it yet; try again"};
+      } else {
+        const auto id = recent_->topic->id;
+        co_await on_.sleep(pause);
+        pause = request_retries.after(pause);
+        why = co_await look_up();
+        if (!why && recent_->topic->id != id)
+          why = {ec::unknown_topic, "the topic was deleted"};
+      }
+      if (why)
+        co_return why;
+    }
+  }
+
   /// A key is bound to its messages in its home partition, before any other partition gets them. So
   /// other messages under the same key are refused, wherever they would go.
-  task<std::optional<failure>> send_request() {
-    const auto count = static_cast<std::uint32_t>(recent_->topic->partitions.size());
-    auto formed = request_.split({count, home_partition(), recent_->topic->kafka.partitioner});
+  task<std::optional<failure>> send_by_count() {
+    const auto topic = recent_->topic;
+    for (const auto& each : batches_)
+      if (each.confirmed)
+        stored_.insert(each.positions.begin(), each.positions.end());
+    auto formed = request_.split(
+        {count_, home_partition(), topic->kafka.partitioner, topic->counts.back(), &stored_});
     if (!formed)
       co_return formed.error();
-    batches_ = *std::move(formed);
-    const std::span all{batches_};
+    std::erase_if(batches_, [](const request_batch& each) { return !each.confirmed; });
+    std::ranges::move(*formed, std::back_inserter(batches_));
+    const auto all = std::span{batches_}.last(formed->size());
     const bool is_home_empty = all.front().positions.empty();
-    if (request_.repeats != deduplication::by_key) {
+    takes_over_ = false;
+    if (request_.repeats != deduplication::by_key || count_ != topic->counts.front()) {
       const auto filled = all.subspan(is_home_empty ? 1 : 0);
       co_return co_await send_batches(filled);
     }
     takes_over_ = is_home_empty; // the opening then claims the key
-    if (auto why = co_await send_batches(all.first(1)))
-      co_return why;
+    auto why = co_await send_batches(all.first(1));
+    if (!why && all.front().is_outdated) {
+      std::vector<request_batch> claim{{all.front().partition}};
+      takes_over_ = true;
+      why = co_await send_batches(claim);
+    }
     takes_over_ = false;
+    if (why)
+      co_return why;
     co_return co_await send_batches(all.subspan(1));
+  }
+
+  [[nodiscard]] numbered_batch numbered(const request_batch& batch, batch_number previous) const {
+    return {batch.partition,
+            request_.number,
+            previous,
+            batch.bytes,
+            request_.is_prepared,
+            count_,
+            count_ < recent_->topic->counts.back()};
   }
 
   task<std::optional<failure>> send_batches(std::span<request_batch> batches) {
@@ -180,7 +247,8 @@ private:
     for (auto pause = request_retries.first;;) {
       batch_list left;
       for (auto& each : batches)
-        if (!each.confirmed && left.size() < on_.node().bounds().net.in_flight_max)
+        if (!each.confirmed && !each.is_outdated &&
+            left.size() < on_.node().bounds().net.in_flight_max)
           left.push_back(&each);
       if (left.empty())
         co_return std::nullopt;
@@ -218,7 +286,7 @@ private:
                                           const pending<result<producer_info>>& opened) const {
     const bool is_numbered = request_.repeats == deduplication::by_number;
     open_producer_call call{.topic = request_.topic,
-                            .name = request_.producer,
+                            .name = producer_name(),
                             .take_over = takes_over_,
                             .id = recent_->topic->id};
     if (is_numbered) {
@@ -239,8 +307,7 @@ private:
     if (const auto shared = shared_producer(batches)) {
       const pending<result<publish_outcome>> answer{on_};
       auto& batch = *batches.front();
-      shared->publish({batch.partition, request_.number, {}, batch.bytes, request_.is_prepared},
-                      answer.callback());
+      shared->publish(numbered(batch, {}), answer.callback());
       const auto outcome = co_await answer;
       co_return record_answer(batch, outcome);
     }
@@ -274,9 +341,7 @@ private:
         const auto previous =
             std::min(partition.last.number, batch_number{request_.number.value - 1});
         sent.emplace_back(each, pending<result<publish_outcome>>{on_});
-        through.publish(
-            {each->partition, request_.number, previous, each->bytes, request_.is_prepared},
-            sent.back().second.callback());
+        through.publish(numbered(*each, previous), sent.back().second.callback());
       }
     }
     for (const auto& each : sent) {
@@ -298,6 +363,8 @@ private:
   std::shared_ptr<recent_topic> recent_;
   std::vector<request_batch> batches_;
   bool takes_over_ = false;
+  std::uint32_t count_ = 0;      ///< of partitions, by which the last batches were formed
+  std::set<std::size_t> stored_; ///< the positions that are confirmed under earlier counts
 };
 
 } // namespace

@@ -37,8 +37,10 @@ public:
     if (why)
       ended.give(refusal_of(plan_, *why));
     else
-      client_->transact(std::move(plan_), ended.callback());
+      client_->transact(std::exchange(plan_, {}), ended.callback());
     report_.outcome = co_await ended;
+    if (report_.outcome.is_repeated)
+      (void)add_outputs(); // it has succeeded with these counts before
     co_return std::move(report_);
   }
 
@@ -79,11 +81,17 @@ private:
     co_return std::nullopt;
   }
 
+  /// The receipts of a repeat belong to the batches of the first attempt, by its partition counts.
   std::optional<failure> add_outputs() {
+    const auto& receipts = report_.outcome.receipts;
+    report_.batches.clear();
     const auto turn = scope_.next_partition++;
     for (const auto& [name, split] : request_.messages) {
       const auto& topic = *topics_.at(name);
-      const auto count = static_cast<std::uint32_t>(topic.partitions.size());
+      const auto at = report_.batches.size();
+      const auto count = at < receipts.size()
+                             ? std::max(receipts[at].routed_by, topic.counts.front())
+                             : topic.counts.back();
       const auto keyless = request_.key.empty() ? partition_with_leader(topic, turn)
                                                 : partition_of_key(request_.key, count);
       auto formed = split({count, keyless, topic.kafka.partitioner});
@@ -91,7 +99,8 @@ private:
         return formed.error();
       for (auto& each : *formed)
         if (!each.positions.empty()) {
-          plan_.outputs.push_back({name, topic.id, each.partition, std::exchange(each.bytes, {})});
+          plan_.outputs.push_back(
+              {name, topic.id, each.partition, std::exchange(each.bytes, {}), count});
           report_.batches.emplace_back(name, std::move(each));
         }
     }

@@ -22,6 +22,7 @@ struct request_batch {
   shared_bytes bytes{};
   std::optional<publish_outcome> confirmed{};
   bool may_be_stored = false; ///< it was sent, and not surely refused
+  bool is_outdated = false;   ///< refused for good, because the topic has grown
 };
 
 /// Where a request's messages can go.
@@ -29,6 +30,8 @@ struct request_placement {
   std::uint32_t partitions = 0;
   std::uint32_t home = 0; ///< for messages without a key or a partition
   key_partitioner partitioner = key_partitioner::fnv1a;
+  std::uint32_t later_count = 0; ///< messages that name a partition added since are left out
+  const std::set<std::size_t>* stored = nullptr; ///< so are those at these positions
 };
 
 enum class deduplication : std::uint8_t {

@@ -215,25 +215,16 @@ void session::ask(admin_request request, reply then) {
                    std::make_shared<const admin_request>(std::move(request)));
 }
 
-void session::publish(std::uint32_t partition, batch_number number, batch_number previous,
-                      shared_bytes batch, reply then) {
+void session::publish(routed_batch batch, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
     caf::anon_send(caf::actor_cast<producer_session_actor>(handles_->actor), atom::publish_v, call,
-                   partition, number, previous, std::move(batch));
+                   std::move(batch));
 }
 
-void session::prepare(std::uint32_t partition, batch_number number, batch_number previous,
-                      shared_bytes batch, reply then) {
+void session::write_part(const transaction_id& id, routed_batch batch, reply then) {
   if (const auto call = expect(std::move(then)); may_send(call))
     caf::anon_send(caf::actor_cast<producer_session_actor>(handles_->actor), atom::prepare_v, call,
-                   partition, number, previous, std::move(batch));
-}
-
-void session::write_part(std::uint32_t partition, const transaction_id& id, shared_bytes batch,
-                         reply then) {
-  if (const auto call = expect(std::move(then)); may_send(call))
-    caf::anon_send(caf::actor_cast<producer_session_actor>(handles_->actor), atom::prepare_v, call,
-                   partition, id, std::move(batch));
+                   id, std::move(batch));
 }
 
 void session::settle(std::uint32_t partition, settle_request request, reply then) {

@@ -60,12 +60,8 @@ public:
   // ---- Calls. `then` gets one answer, later; it may be empty. Without an open session that answer
   // is a failure.
   void ask(admin_request request, reply then);
-  void publish(std::uint32_t partition, batch_number number, batch_number previous,
-               shared_bytes batch, reply then);
-  void prepare(std::uint32_t partition, batch_number number, batch_number previous,
-               shared_bytes batch, reply then);
-  void write_part(std::uint32_t partition, const transaction_id& id, shared_bytes batch,
-                  reply then);
+  void publish(routed_batch batch, reply then);
+  void write_part(const transaction_id& id, routed_batch batch, reply then);
   void settle(std::uint32_t partition, settle_request request, reply then);
   void set_credit(std::uint32_t messages, std::uint64_t bytes, reply then);
   void pause(reply then);

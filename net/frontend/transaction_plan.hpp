@@ -18,6 +18,7 @@ struct transaction_output {
   topic_id id{}; ///< the topic must have it; 0: whichever has the name
   std::uint32_t partition = 0;
   shared_bytes batch{};
+  std::uint32_t routed_by = 0; ///< as in `publish_request`
 };
 
 /// Leased messages of one partition, to acknowledge.

@@ -20,7 +20,8 @@ constexpr milliseconds rollback_timeout{2'000};
 
 /// Full queues, disks and tables do not empty within a transaction's time.
 bool passes_soon(const failure& why) {
-  return retry_can_help(why.code) && why.code != ec::queue_full && why.code != ec::disk_full &&
+  return retry_can_help(why.code) && why.code != ec::queue_full &&
+         why.code != ec::partitions_changed && why.code != ec::disk_full &&
          why.remedy != failure_remedy::split;
 }
 
@@ -211,7 +212,8 @@ private:
     std::optional<lent_thread> here;
     if (!is_compressed(output.batch.view()))
       here.emplace(output.batch.size());
-    writers_[at]->calls->write_part(output.partition, id_, output.batch, answer.callback());
+    writers_[at]->calls->write_part(
+        id_, {output.partition, {}, {}, output.batch, true, output.routed_by}, answer.callback());
     return answer;
   }
 
@@ -227,7 +229,8 @@ private:
       if (outcome != nullptr && why.code == ec::none) {
         vote(partition, outcome->entry.index);
         report_.stored += outcome->messages;
-        report_.receipts[*at++] = {outcome->first, outcome->entry};
+        const auto routed_by = plan_.outputs[*at].routed_by;
+        report_.receipts[*at++] = {outcome->first, outcome->entry, routed_by};
         continue;
       }
       pause = transaction_retries.after(pause);
@@ -341,7 +344,8 @@ task<> transaction_runner::run_and_report(transaction_plan plan,
 auto transaction_runner::writer_for(const transaction_plan& plan, const transaction_output& output)
     -> std::shared_ptr<writer> {
   auto& known = writers_[{output.topic, output.id, plan.producer, plan.user, plan.sender}];
-  if (!known || known->is_stale || known->calls->ended() != nullptr)
+  if (!known || known->is_stale || known->calls->ended() != nullptr ||
+      loop_.node().partitions_of(known->topic, 0) > known->partitions)
     known = std::make_shared<writer>(loop_, open_producer_call{.topic = output.topic,
                                                                .name = plan.producer,
                                                                .id = output.id,

@@ -32,6 +32,18 @@ status admin_status(const failure& why) {
   return retry_can_help(why.code) ? status{error::request_timed_out, why.detail} : status_of(why);
 }
 
+status growth_status(const result<model::none>& answer) {
+  if (answer)
+    return {};
+  const auto& why = answer.error();
+  if (why.code == ec::bad_argument)
+    return {error::invalid_partitions, why.detail};
+  if (why.code == ec::rejected || why.code == ec::limit_reached ||
+      why.code == ec::version_unsupported)
+    return {error::policy_violation, why.detail};
+  return admin_status(why);
+}
+
 auto status_receiver(resource& into) {
   return [&into](const result<model::none>& answer) {
     into.outcome = answer ? status{} : admin_status(answer.error());
@@ -339,6 +351,33 @@ frontend::task<> handle_create_topics(exchange& call) {
                   });
   co_await lookups.run();
   write_create_topics(call.out, message);
+}
+
+frontend::task<> handle_create_partitions(exchange& call) {
+  auto message = read_create_partitions(call.in);
+  if (!call.in.good())
+    co_return;
+  resolved_list views;
+  co_await look_up_topics(call, message, views);
+  call_batch calls{call.client};
+  for (std::size_t i = 0; i < views.size(); ++i) {
+    auto& each = message.resources[i];
+    if (!views[i])
+      continue;
+    const auto count = static_cast<std::uint32_t>(std::max(each.partition_count, 0));
+    calls.add(
+        model::grow_topic_request{each.name,
+                                  {.partitions = count, .dry_run = message.only_validates}},
+        [&each, is_same = count == views[i]->counts.back()](const result<model::none>& answer) {
+          each.outcome = answer && is_same
+                             ? status{error::invalid_partitions,
+                                      "the topic already has " +
+                                          std::to_string(each.partition_count) + " partitions"}
+                             : growth_status(answer);
+        });
+  }
+  co_await calls.run();
+  write_create_partitions(call.out, message);
 }
 
 frontend::task<> handle_delete_topics(exchange& call) {

@@ -62,6 +62,7 @@ frontend::task<offset_results> ask_topic(frontend::loop& on, std::string topic,
   if (!found)
     co_return offset_results(1, found.error());
   std::vector<model::group_offset_request> calls;
+  request.routed_by = (*found)->counts.back();
   for (std::uint32_t i = 0; i < (*found)->partitions.size(); ++i)
     calls.push_back({topic, i, request});
   co_return co_await ask_partitions(on, nullptr, std::move(calls));

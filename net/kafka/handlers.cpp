@@ -40,6 +40,8 @@ frontend::task<> handler_of(exchange& call) {
     return handle_create_topics(call);
   case api::delete_topics:
     return handle_delete_topics(call);
+  case api::create_partitions:
+    return handle_create_partitions(call);
   case api::describe_configs:
     return handle_describe_configs(call);
   case api::alter_configs:

@@ -57,6 +57,7 @@ frontend::task<> handle_metadata(exchange& call);
 frontend::task<> handle_describe_cluster(exchange& call);
 frontend::task<> handle_create_topics(exchange& call);
 frontend::task<> handle_delete_topics(exchange& call);
+frontend::task<> handle_create_partitions(exchange& call);
 frontend::task<> handle_describe_configs(exchange& call);
 frontend::task<> handle_alter_configs(exchange& call, alteration how);
 frontend::task<> handle_describe_log_dirs(exchange& call);

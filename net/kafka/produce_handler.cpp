@@ -77,6 +77,8 @@ void produce_handler::send_waiting(topic_map::iterator topic) {
   auto& to = topic->second;
   if (to.is_opening)
     return;
+  if (client_.node().partitions_of(to.id, to.partitions) > to.partitions)
+    to.is_stale = to.has_grown = true;
   if (!to.producer || !to.producer->is_open() || to.is_stale) {
     if (to.in_flight == 0 && to.waiting.empty())
       topics_.erase(topic);
@@ -99,6 +101,9 @@ void produce_handler::send(topic_map::iterator topic, const queued_batch& batch)
                           "the batch has " + std::to_string(records.size()) +
                               " bytes, and max.message.bytes of topic \"" + topic->first +
                               "\" is " + std::to_string(to.batch_bytes_max)});
+  // This error makes a client read the metadata. Only an idempotent one surely repeats in order.
+  if (std::exchange(to.has_grown, false) && sequence_of(*batch.partition))
+    return settle(batch, {error::not_leader_or_follower, "the topic has more partitions now"});
   const auto* const lowest = lowest_refused(batch);
   const batch_options options{
       std::max(batch.of->room_deadline - client_.on().now(), milliseconds{0}),
@@ -159,6 +164,9 @@ void produce_handler::open(topic_map::iterator topic) {
       {.timeout = {produce_timeout_max}, .has_node_name = true, .is_memory_reserved = true},
       [this, topic](const result<producer_info>& opened) {
         topic->second.is_opening = false;
+        topic->second.id = opened ? opened->topic : topic_id{};
+        topic->second.partitions =
+            opened ? static_cast<std::uint32_t>(opened->partitions.size()) : 0;
         if (!opened) // nothing is stored, so the client may go to another node
           for (const auto& each : std::exchange(topic->second.waiting, {}))
             settle(each, {read_error_of(opened.error().code), opened.error().detail});

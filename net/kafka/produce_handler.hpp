@@ -45,6 +45,9 @@ private:
     bool has_append_time = false;
     std::uint64_t batch_bytes_max = UINT64_MAX;
     milliseconds settings_expire{};
+    topic_id id{};
+    std::uint32_t partitions = 0; ///< when the producer was opened
+    bool has_grown = false;       ///< and the client may not know it
   };
   /// A client retries from its lowest batch, and a connection loses none. So if a partition lacks
   /// the batches before this one, and it comes again, they have gone to a log that no longer

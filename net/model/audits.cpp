@@ -10,10 +10,22 @@ template <class Terms>
 bool terms_add_up(const Terms& t) {
   return t.arrived + t.reopened == t.acked + t.ready + t.leased + t.delayed + t.dead + t.redriven +
                                        t.purged + t.for_others + t.skipped + t.dropped_unread +
-                                       t.filtered + t.undecided + t.rolled_back;
+                                       t.filtered + t.undecided + t.rolled_back + t.compacted;
 }
 
 } // namespace
+
+WAYBILL_TABLE(compaction_books, "CompactionBooks", "covered is the sum of the others",
+              {
+                  WAYBILL_FIELD(covered, "covered", "covered"),
+                  WAYBILL_FIELD(carried, "carried", "carried"),
+                  WAYBILL_FIELD(superseded, "superseded", "superseded"),
+                  WAYBILL_FIELD(tombstones, "tombstones", "tombstones", "Whose time was over"),
+                  WAYBILL_FIELD(invisible, "invisible", "invisible",
+                                "Rolled back, redriven to one group, or released before"),
+                  WAYBILL_FIELD(released, "released", "released",
+                                "Carried until retention took them"),
+              });
 
 WAYBILL_TABLE(group_sums, "", "",
               {
@@ -32,6 +44,7 @@ WAYBILL_TABLE(group_sums, "", "",
                   WAYBILL_WIRE(filtered, "filtered"),
                   WAYBILL_WIRE(undecided, "undecided"),
                   WAYBILL_WIRE(rolled_back, "rolledBack"),
+                  WAYBILL_WIRE(compacted, "compacted"),
               });
 
 WAYBILL_TABLE(
@@ -55,6 +68,7 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(filtered, "filtered", "filtered"),
         WAYBILL_FIELD(undecided, "undecided", "undecided"),
         WAYBILL_FIELD(rolled_back, "rolledBack", "rolled_back"),
+        WAYBILL_FIELD(compacted, "compacted", "compacted"),
         WAYBILL_FIELD(overflowed, "overflowed", "overflowed",
                       "Of all dead letters ever made, those beyond the length limit"),
         WAYBILL_FIELD(held, "held", "held",
@@ -84,6 +98,7 @@ WAYBILL_TABLE(partition_books, "", "",
                   WAYBILL_WIRE(epochs, "epochs").sent_with("epoch firstOffset"),
                   WAYBILL_FIELD(transactions, "transactions", "transactions"),
                   WAYBILL_WIRE(transaction_sums, "transactionSums"),
+                  WAYBILL_FIELD(compaction, "compaction", "compaction"),
               });
 
 WAYBILL_TABLE(audit_progress, "", "", {WAYBILL_WIRE(next, "next"), WAYBILL_WIRE(last, "last")});
@@ -119,6 +134,7 @@ WAYBILL_TABLE(verification, "", "",
                   WAYBILL_WIRE(detail, "different|unknown|lost"),
                   WAYBILL_WIRE(replicas, "replicas"),
                   WAYBILL_WIRE(transaction, "transaction"),
+                  WAYBILL_WIRE(compaction, "compaction"),
               });
 
 WAYBILL_TABLE(receipt, "", "",
@@ -173,6 +189,7 @@ WAYBILL_TABLE(audit_request, "", "",
                   WAYBILL_WIRE(node, "node"),
                   WAYBILL_WIRE(number, "number"),
                   WAYBILL_WIRE(all_terms, "allTerms"),
+                  WAYBILL_WIRE(has_compacted_term, "compactedTerm"),
               });
 WAYBILL_METHOD(audit_request, "audit", "outcome");
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/model/transactions.hpp"
+#include "storage/model/compaction.hpp"
 #include "storage/model/edge_counts.hpp"
 #include "storage/model/types.hpp"
 
@@ -17,7 +18,7 @@ namespace waybill {
 struct group_sums {
   std::uint64_t arrived = 0, acked = 0, ready = 0, leased = 0, delayed = 0, dead = 0, redriven = 0,
                 purged = 0, for_others = 0, skipped = 0, reopened = 0, dropped_unread = 0;
-  std::uint64_t filtered = 0, undecided = 0, rolled_back = 0;
+  std::uint64_t filtered = 0, undecided = 0, rolled_back = 0, compacted = 0;
 };
 struct group_books {
   std::string group;
@@ -31,7 +32,14 @@ struct group_books {
   std::uint64_t filtered = 0, undecided = 0, rolled_back = 0;
   std::uint64_t overflowed = 0; ///< of all dead letters ever made here
   std::uint64_t held = 0;       ///< of `leased` and `ready`: a transaction holds their acks
+  std::uint64_t compacted = 0;  ///< compaction had removed them before the group came to need them
 };
+/// `covered` is the sum of the others.
+struct compaction_books {
+  std::uint64_t covered = 0, carried = 0, superseded = 0, tombstones = 0, invisible = 0,
+                released = 0;
+};
+
 struct partition_books {
   std::uint32_t partition = 0;
   std::uint64_t confirmed = 0, live = 0, dropped = 0, entries = 0;
@@ -46,6 +54,7 @@ struct partition_books {
   /// For a follower: why its groups' books were not compared with the leader's; empty: they were.
   std::string not_compared;
   transaction_totals transactions{}, transaction_sums{}; ///< the sums as in `group_sums`
+  compaction_books compaction{};
 };
 /// How far an audit has read a log.
 struct audit_progress {
@@ -65,6 +74,7 @@ struct verification {
   std::string detail;
   std::vector<replica_verdict> replicas; ///< the leader's first; empty: no leader now
   transaction_state transaction = transaction_state::committed; ///< also of a plain message
+  compaction_fate compaction = compaction_fate::none;
 };
 /// An event in a message's life. Unknown fields are empty or 0.
 struct trace_step {

@@ -37,6 +37,12 @@ struct create_topic_with_request {
   create_topic_request topic;
   kafka_topic_options kafka;
 };
+struct grow_topic_request {
+  WAYBILL_ANSWERED_BY(none);
+  std::string name;
+  growth_options growth;
+};
+
 struct set_kafka_options_request {
   WAYBILL_ANSWERED_BY(none);
   std::string name;
@@ -231,6 +237,7 @@ struct audit_request {
   std::string node;
   std::uint64_t number = 0;
   bool all_terms = true; ///< false from a client that knows no filters and transactions
+  bool has_compacted_term = true;
 
   /// An audit ends with its leader, so the repeat begins another.
   void refused(ec code) { number = code == ec::not_leader ? 0 : number; }

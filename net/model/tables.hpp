@@ -9,6 +9,9 @@ namespace waybill {
 WAYBILL_HAS_TABLE(log_position);
 WAYBILL_HAS_TABLE(retention_change);
 WAYBILL_HAS_TABLE(transaction_totals);
+WAYBILL_HAS_TABLE(compaction_info);
+WAYBILL_HAS_TABLE(compaction_books);
+WAYBILL_HAS_TABLE(growth_options);
 WAYBILL_HAS_TABLE(partition_info);
 WAYBILL_HAS_TABLE(group_backlog);
 WAYBILL_HAS_TABLE(topic_info);

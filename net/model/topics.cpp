@@ -60,6 +60,22 @@ WAYBILL_TABLE(kafka_topic_change, "", "",
               {WAYBILL_WIRE(fetch_ignores_times, "fetchIgnoresTimes"),
                WAYBILL_WIRE(configs, "configs").sent_with("name value")});
 
+WAYBILL_TABLE(growth_options, "", "",
+              {WAYBILL_WIRE(partitions, "partitions"), WAYBILL_WIRE(break_order, "breakOrder"),
+               WAYBILL_WIRE(grace, "graceMs"), WAYBILL_WIRE(dry_run, "dryRun")});
+
+WAYBILL_TABLE(
+    compaction_info, "PartitionCompaction", "",
+    {
+        WAYBILL_FIELD(horizon, "horizon", "horizon", "Earlier offsets are compacted"),
+        WAYBILL_FIELD(carried, "carried", "carried", "Messages that remain below the horizon"),
+        WAYBILL_FIELD(bytes, "bytes", "bytes", "Of those, as stored"),
+        WAYBILL_FIELD(removed, "removed", "removed", "Messages, ever"),
+        WAYBILL_FIELD(
+            waits_for, "waitsFor", "waits_for",
+            "What keeps compaction from the log's end; empty if nothing does, and in overviews"),
+    });
+
 WAYBILL_TABLE(partition_info, "TopicPartition", "",
               {
                   WAYBILL_FIELD(number, "number", "partition"),
@@ -85,6 +101,7 @@ WAYBILL_TABLE(partition_info, "TopicPartition", "",
                                 "The highest age that a waiting message will have when it is due"),
                   WAYBILL_FIELD(commit, "commit", "commit"),
                   WAYBILL_FIELD(transactions, "transactions", "transactions"),
+                  WAYBILL_FIELD(compaction, "compaction", "compaction"),
               });
 
 WAYBILL_TABLE(
@@ -124,6 +141,8 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(vhost, "vhost", "vhost", "The virtual host of that queue").or_absent(),
         WAYBILL_FIELD(kafka, "kafka", "*"),
         WAYBILL_WIRE(former_name, "formerName"),
+        WAYBILL_FIELD(earlier_counts, "earlierCounts", "earlier_partition_counts",
+                      "Ascending; empty if the topic has never grown"),
     });
 
 WAYBILL_TABLE(
@@ -168,6 +187,8 @@ WAYBILL_CALL(create_topic_with_request, "createTopicWith",
              {WAYBILL_WIRE(topic, "."), WAYBILL_WIRE(kafka, "kafka")});
 WAYBILL_CALL(set_kafka_options_request, "setKafkaOptions",
              {WAYBILL_WIRE(name, "name"), WAYBILL_WIRE(change, ".")});
+WAYBILL_CALL(grow_topic_request, "growTopic",
+             {WAYBILL_WIRE(name, "name"), WAYBILL_WIRE(growth, ".")});
 WAYBILL_METHOD(list_topics_request, "listTopics");
 WAYBILL_CALL(describe_topic_request, "describeTopic", {WAYBILL_WIRE(name, "name")});
 WAYBILL_CALL(delete_topic_request, "deleteTopic", {WAYBILL_WIRE(name, "name")});

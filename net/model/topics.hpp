@@ -3,6 +3,7 @@
 
 #include "net/model/transactions.hpp"
 #include "net/model/trash.hpp"
+#include "storage/model/growth.hpp"
 #include "storage/model/types.hpp"
 
 #include <optional>
@@ -12,6 +13,13 @@
 namespace waybill {
 
 using std::chrono::milliseconds;
+
+struct compaction_info {
+  message_offset horizon{};             ///< earlier messages are compacted
+  std::uint64_t carried = 0, bytes = 0; ///< that remain below the horizon
+  std::uint64_t removed = 0;            ///< ever
+  std::string waits_for{};              ///< what keeps it from the log's end; empty: nothing
+};
 
 struct partition_info {
   std::uint32_t number = 0;
@@ -34,6 +42,7 @@ struct partition_info {
   /// since when, and what to do.
   bool waiting = false;
   transaction_totals transactions{};
+  compaction_info compaction{};
 };
 /// How long a topic's messages stay, beside "until every group has settled them"; 0: off. Absent:
 /// unchanged, or off for a new topic.
@@ -55,6 +64,14 @@ struct kafka_topic_change {
   std::optional<bool> fetch_ignores_times{};
   std::map<std::string, std::string> configs{}; ///< an empty value removes the config
 };
+struct growth_options {
+  std::uint32_t partitions = 0; ///< the new count
+  bool break_order = false; ///< else a topic with an ordered group needs a multiple of its count
+  /// Ordered groups wait so long for the producers that name no count, such as Kafka's.
+  milliseconds grace = default_growth_grace;
+  bool dry_run = false;
+};
+
 /// How a cluster replicates a new topic.
 struct replication_choice {
   std::uint32_t replicas = 0;    ///< 0: the cluster's default, 3
@@ -88,7 +105,8 @@ struct topic_info {
   /// has another name than the topic.
   std::string queue{}, vhost{};
   kafka_topic_options kafka{};
-  std::string former_name{}; ///< of a deleted topic in the trash; otherwise empty
+  std::string former_name{};      ///< of a deleted topic in the trash; otherwise empty
+  count_history earlier_counts{}; ///< of its partitions, if it has grown
 };
 /// The messages to purge from one partition.
 struct purge_choice {

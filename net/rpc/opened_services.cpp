@@ -73,6 +73,8 @@ public:
           write_places(ok, opened->partitions);
           ok.setPartitioner(static_cast<std::uint8_t>(opened->partitioner));
           ok.setTopicId(opened->topic.value);
+          ok.setPinned(opened->pinned);
+          ok.setFirstCount(opened->first_count);
         }));
     return reply.promise();
   }
@@ -114,9 +116,12 @@ private:
     const std::string_view bytes{chars.begin(), chars.size()};
     const auto sent = messages_in_batch(bytes);
     // Copied: the reader dies with the call, the batch may wait in a mailbox.
-    frontend::numbered_batch batch{params.getPartition(), batch_number{params.getNumber()},
-                                   batch_number{params.getPrevious()}, batch_with_room(bytes),
-                                   kind == call_kind::PREPARE};
+    frontend::numbered_batch batch{params.getPartition(),
+                                   batch_number{params.getNumber()},
+                                   batch_number{params.getPrevious()},
+                                   batch_with_room(bytes),
+                                   kind == call_kind::PREPARE,
+                                   params.getRoutedBy()};
     producer_->publish(std::move(batch), [this, sent, then = std::move(then)](
                                              result<publish_outcome>&& outcome) mutable {
       count_confirm(edges_, sent, outcome);
@@ -272,7 +277,7 @@ private:
       range_count += ranges.size();
       if (range_count > frontend::settled_ranges_max)
         return too_many("ranges", frontend::settled_ranges_max);
-      if (partition >= partitions_)
+      if (partition >= client_->node().partitions_of(topic_id_, partitions_))
         return failure{ec::unknown_partition,
                        partition_text(topic_, partition) + " does not exist"};
       if (ranges.size() == 0)
@@ -402,7 +407,7 @@ outputs_of(capnp::List<wire::TransactionBatch>::Reader batches, const net_limits
       return failure{ec::batch_too_large, "the transaction is larger than net.batch-bytes-max "
                                           "allows: put fewer messages into it"};
     outputs.push_back({read(each.getTopic()), topic_id{each.getTopicId()}, each.getPartition(),
-                       shared_bytes{std::string{chars.begin(), chars.size()}}});
+                       shared_bytes{std::string{chars.begin(), chars.size()}}, each.getRoutedBy()});
   }
   return outputs;
 }

@@ -45,8 +45,11 @@ public:
     for (const auto each : params.getPartitions())
       asked.partitions.push_back(each);
     asked.named = read(params.getNaming());
-    if constexpr (std::is_same_v<Context, OpenProducerWithinContext>)
+    asked.knows_growth = false;
+    if constexpr (std::is_same_v<Context, OpenProducerWithinContext>) {
       asked.wait_max = std::chrono::milliseconds{params.getWaitMs()};
+      asked.knows_growth = params.getKnowsGrowth();
+    }
     return serve_producer(*client_, std::move(asked), calls_,
                           [context]() mutable { return context.getResults().initOutcome(); });
   }

@@ -5,6 +5,7 @@
 #include "storage/model/bytes.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/flat_message.hpp"
+#include "storage/model/pieces.hpp"
 
 #include <bit>
 #include <limits>
@@ -55,7 +56,8 @@ public:
     out.difference(header_.first_offset, offset.value);
     const bool has_key = !message.key.empty() || (own && own->fields.has_empty_key);
     put_field(before_value_, has_key ? message.key : nullable_bytes{});
-    put_length(before_value_, own && own->fields.has_null_value ? nullable_bytes{} : message.body);
+    const bool is_null = own ? own->fields.has_null_value : is_tombstone(message);
+    put_length(before_value_, is_null ? nullable_bytes{} : message.body);
     encode_headers(message, own);
 
     const auto size = before_value_.size() + message.body.size() + headers_.size();

@@ -25,6 +25,8 @@ enum class entry_kind : std::uint8_t {
   history = 9,     ///< for `waybill trace` alone, and changes nothing: `history_record`
   prepared = 10,   ///< a producer's batch of transactional messages: `publish_body`
   decision = 11,   ///< prepared messages committed or rolled back: `decision_record`
+  growth = 12,     ///< the topic has more partitions: `growth_record`
+  piece = 13,      ///< the messages that compaction keeps of a range of offsets: pieces.hpp
 };
 
 /// Whether the entry's body is a `publish_body`.

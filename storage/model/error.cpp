@@ -43,8 +43,9 @@ std::string_view to_string(ec code) noexcept {
                                                                  "under_way",
                                                                  "in_doubt",
                                                                  "already_decided",
-                                                                 "queue_full"});
-  static_assert(names.size() == static_cast<std::size_t>(ec::queue_full) + 1);
+                                                                 "queue_full",
+                                                                 "partitions_changed"});
+  static_assert(names.size() == static_cast<std::size_t>(ec::partitions_changed) + 1);
   const auto number = static_cast<std::size_t>(code);
   return number < names.size() ? names[number] : "unknown_code"; // from a newer peer
 }

@@ -44,14 +44,15 @@ enum class ec : std::uint8_t {
   directory_held = 26, ///< another process uses the data directory
   not_found = 27,
   version_unsupported = 28,
-  unreachable = 29,      ///< the client found no server that answers
-  internal = 30,         ///< a defect of ours
-  rejected = 31,         ///< an interceptor refused the batch for good; the detail has its reason
-  extension_failed = 32, ///< an interceptor did not judge the batch; repeat later
-  under_way = 33,        ///< the dead letter is on its way to another partition
-  in_doubt = 34,         ///< likewise, and nobody knows whether it arrived: a person decides
-  already_decided = 35,  ///< the transaction has the opposite outcome
-  queue_full = 36,       ///< a group has reached its length limit; repeat later
+  unreachable = 29,        ///< the client found no server that answers
+  internal = 30,           ///< a defect of ours
+  rejected = 31,           ///< an interceptor refused the batch for good; the detail has its reason
+  extension_failed = 32,   ///< an interceptor did not judge the batch; repeat later
+  under_way = 33,          ///< the dead letter is on its way to another partition
+  in_doubt = 34,           ///< likewise, and nobody knows whether it arrived: a person decides
+  already_decided = 35,    ///< the transaction has the opposite outcome
+  queue_full = 36,         ///< a group has reached its length limit; repeat later
+  partitions_changed = 37, ///< the topic has grown: look it up, and route the request anew
 };
 
 /// `not_leader`, `disk_full`, …: as in the schema and in `--json`.
@@ -94,6 +95,7 @@ struct failure_defaults {
   switch (code) {
   case ec::not_leader:
   case ec::stopping:            return {unknown, find_leader};
+  case ec::partitions_changed:
   case ec::partition_offline:   return {not_applied, find_leader};
   case ec::unreachable:         return {unknown, reconnect};
   case ec::storage_failed:

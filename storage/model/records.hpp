@@ -3,7 +3,10 @@
 // (actors/rules) work with these values and know nothing of bytes.
 #pragma once
 
+#include "storage/model/compaction.hpp"
 #include "storage/model/entry.hpp"
+#include "storage/model/growth.hpp"
+#include "storage/model/history_records.hpp"
 #include "storage/model/origin.hpp"
 #include "storage/model/tally.hpp"
 #include "storage/model/transactions.hpp"
@@ -101,7 +104,8 @@ struct group_changes {
   std::vector<attempt_started> started;
   std::vector<attempt_failed> failed;
   std::vector<dead_letter> dead;
-  std::vector<offset_range> filtered{}; ///< settled because the group's filter does not match
+  std::vector<offset_range> filtered{};  ///< settled because the group's filter does not match
+  std::vector<offset_range> compacted{}; ///< settled because compaction had removed them
   friend bool operator==(const group_changes&, const group_changes&) = default;
 };
 
@@ -211,6 +215,13 @@ struct retention_settings {
   friend bool operator==(const retention_settings&, const retention_settings&) = default;
 };
 
+/// What a leader has to know of its topic's growth and compaction.
+struct topic_layout {
+  count_history counts{};
+  milliseconds grace{}; ///< of the last growth
+  std::optional<compaction_settings> compaction{};
+};
+
 /// Dead letters on their way to a partition of any topic, as messages for all of its groups. Holds
 /// everything needed to repeat the same batch. See actors/rules/delivery/transfers.hpp.
 struct transfer_state {
@@ -244,50 +255,6 @@ struct transfer_record {
   friend bool operator==(const transfer_record&, const transfer_record&) = default;
 };
 
-/// An index that a replica or the commit had reached, and since when.
-struct log_step {
-  log_index last;
-  wall_time at{};
-  friend bool operator==(const log_step&, const log_step&) = default;
-};
-
-/// When the entries after `after` arrived: each at the first step that reaches its index.
-struct log_steps {
-  std::string node; ///< the node whose disk had the entries; empty: the steps are commits
-  log_index after;
-  std::vector<log_step> steps; ///< ascending
-  friend bool operator==(const log_steps&, const log_steps&) = default;
-};
-
-/// A consumer that messages went to.
-struct history_consumer {
-  std::string group;
-  std::string name;
-  friend bool operator==(const history_consumer&, const history_consumer&) = default;
-};
-
-/// Messages that went to a consumer together, or that it gave back.
-struct handed_range {
-  enum class way : std::uint8_t { delivered = 1, given_back = 2 };
-  way what = way::delivered;
-  offset_range offsets;
-  std::uint32_t consumer = 0; ///< its place in `history_record::consumers`
-  std::uint32_t attempt = 0;  ///< which delivery it was; given back: 0
-  wall_time at{};
-  friend bool operator==(const handed_range&, const handed_range&) = default;
-};
-
-/// Body of a `history` entry: events since the last history entry that the leader saw and the log
-/// does not otherwise show. See actors/rules/books/history.hpp.
-struct history_record {
-  std::vector<log_steps> reached;
-  std::vector<history_consumer> consumers;
-  std::vector<handed_range> handed; ///< in the order in which it happened
-  std::uint64_t left_out = 0;       ///< steps and ranges for which there was no room
-  wall_time left_out_since{};       ///< when the first was left out
-  friend bool operator==(const history_record&, const history_record&) = default;
-};
-
 /// A message of a group that has failed before, or waits, or was counted as out.
 struct attempts_state {
   std::uint32_t failed = 0;  ///< deliveries that failed, and are recorded
@@ -318,6 +285,7 @@ struct group_counts {
   tally filtered{};               ///< settled because the group's filter does not match them
   tally rolled_back{}; ///< settled by a decision; those that retention took are `dropped_unread`
   std::uint64_t overflowed = 0; ///< of `dead`: those that exceeded the group's length limit
+  tally compacted{};            ///< compaction had removed them before the group came to need them
   friend bool operator==(const group_counts&, const group_counts&) = default;
 };
 
@@ -366,8 +334,9 @@ struct producer_snapshot {
   batch_number last;                     ///< the highest number taken
   std::vector<remembered_batch> batches; ///< the newest ones, ascending
   naming named = naming::untold;
-  std::string user{};      ///< the name's owner; empty: none
-  std::uint64_t since = 0; ///< as `producers::known_since`
+  std::string user{};           ///< the name's owner; empty: none
+  std::uint64_t since = 0;      ///< as `producers::known_since`
+  std::uint32_t partitions = 0; ///< as `producers::first_count`
   friend bool operator==(const producer_snapshot&, const producer_snapshot&) = default;
 };
 
@@ -483,6 +452,8 @@ struct partition_snapshot {
   /// Messages that groups started behind, and that none has received: they wait for one.
   std::vector<offset_range> unclaimed{};
   std::vector<offset_range> unkept{}; ///< from `kept_from` on, but released before keeping began
+  growth_state growth{};
+  compaction_state compaction{};
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 

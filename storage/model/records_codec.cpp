@@ -2,6 +2,7 @@
 // read is checked for what its type promises: an enum's number, a range's order, a span's size.
 #include "storage/model/records_codec.hpp"
 
+#include "storage/model/layout_codec.hpp"
 #include "storage/model/policy_codec.hpp"
 #include "storage/model/records_leaves.hpp"
 #include "storage/model/transaction_codec.hpp"
@@ -61,7 +62,6 @@ void put(format::AttemptsState::Builder out, const attempts_item& item);
 void put(format::DeadLetterHeld::Builder out, const held_item& item);
 void put(format::Skipped::Builder out, const skipped_item& item);
 void put(format::GroupState::Builder out, const group_snapshot& g);
-void put(format::AddressedRange::Builder out, const addressed_range& a);
 void put(format::TimedMessage::Builder out, const timed_item& item);
 attempt_started take(format::AttemptStarted::Reader in);
 attempt_failed take(format::AttemptFailed::Reader in);
@@ -72,7 +72,6 @@ attempts_item take(format::AttemptsState::Reader in);
 held_item take(format::DeadLetterHeld::Reader in);
 skipped_item take(format::Skipped::Reader in);
 group_snapshot take(format::GroupState::Reader in);
-addressed_range take(format::AddressedRange::Reader in);
 timed_item take(format::TimedMessage::Reader in);
 
 /// Puts each element into a list that `init(size)` makes.
@@ -158,6 +157,7 @@ void put(format::GroupChanges::Builder out, const group_changes& g) {
   put_list([&](unsigned n) { return out.initFailed(n); }, g.failed);
   put_list([&](unsigned n) { return out.initDead(n); }, g.dead);
   put_list([&](unsigned n) { return out.initFiltered(n); }, g.filtered);
+  put_list([&](unsigned n) { return out.initCompacted(n); }, g.compacted);
 }
 group_changes take(format::GroupChanges::Reader in) {
   return {.group = name_of(in.getGroup()),
@@ -165,7 +165,8 @@ group_changes take(format::GroupChanges::Reader in) {
           .started = take_list<attempt_started>(in.getStarted()),
           .failed = take_list<attempt_failed>(in.getFailed()),
           .dead = take_list<dead_letter>(in.getDead()),
-          .filtered = take_list<offset_range>(in.getFiltered())};
+          .filtered = take_list<offset_range>(in.getFiltered()),
+          .compacted = take_list<offset_range>(in.getCompacted())};
 }
 
 // ---- The checkpoint -----------------------------------------------------------------------------
@@ -181,6 +182,7 @@ void put(format::ProducerState::Builder out, const producer_snapshot& p) {
   if (!p.user.empty())
     out.setUser(text_of(p.user));
   out.setSince(p.since);
+  out.setPartitions(p.partitions);
 }
 producer_snapshot take(format::ProducerState::Reader in) {
   return {.producer = name_of(in.getProducer()),
@@ -191,7 +193,8 @@ producer_snapshot take(format::ProducerState::Reader in) {
           .batches = take_list<remembered_batch>(in.getBatches()),
           .named = naming_of(in.getNaming()),
           .user = in.hasUser() ? name_of(in.getUser()) : "",
-          .since = in.getSince()};
+          .since = in.getSince(),
+          .partitions = in.getPartitions()};
 }
 
 void put(format::AttemptsState::Builder out, const attempts_item& item) {
@@ -273,14 +276,6 @@ group_snapshot take(format::GroupState::Reader in) {
           .transfers = take_map<std::map<log_index, transfer_state>>(in.getTransfers()),
           .skipped = take_map<std::map<wall_time, std::vector<offset_range>>>(in.getSkipped()),
           .position = in.hasPosition() ? take(in.getPosition()) : group_position{}};
-}
-
-void put(format::AddressedRange::Builder out, const addressed_range& a) {
-  put(out.initOffsets(), a.offsets);
-  out.setGroup(text_of(a.group));
-}
-addressed_range take(format::AddressedRange::Reader in) {
-  return {take(in.getOffsets()), name_of(in.getGroup())};
 }
 
 void put(format::TimedMessage::Builder out, const timed_item& item) {
@@ -423,6 +418,7 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
     put(out.initTrash(), s.trash);
   put_list([&](unsigned n) { return out.initUnclaimed(n); }, s.unclaimed);
   put_list([&](unsigned n) { return out.initUnkept(n); }, s.unkept);
+  detail::put_layout(out, s);
 }
 partition_snapshot take(format::PartitionState::Reader in) {
   return {.at = take(in.getAt()),
@@ -448,7 +444,9 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .dropped_below = message_offset{in.getDroppedBelow()},
           .trash = take(in.getTrash()),
           .unclaimed = take_list<offset_range>(in.getUnclaimed()),
-          .unkept = take_list<offset_range>(in.getUnkept())};
+          .unkept = take_list<offset_range>(in.getUnkept()),
+          .growth = detail::take_growth(in.getGrowth()),
+          .compaction = detail::take_compaction(in.getCompaction())};
 }
 
 template <class Schema, class T>

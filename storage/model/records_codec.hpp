@@ -18,6 +18,7 @@ namespace waybill {
 [[nodiscard]] std::string encode(const transfer_record& r);
 [[nodiscard]] std::string encode(const history_record& r);
 [[nodiscard]] std::string encode(const decision_record& r);
+[[nodiscard]] std::string encode(const growth_record& r);
 [[nodiscard]] std::string encode(const partition_snapshot& r);
 [[nodiscard]] std::string encode(const dead_letter& r);
 /// All @errors `damaged`: not the bytes of such a record.
@@ -29,6 +30,7 @@ namespace waybill {
 [[nodiscard]] result<transfer_record> decode_transfer_record(std::string_view bytes);
 [[nodiscard]] result<history_record> decode_history_record(std::string_view bytes);
 [[nodiscard]] result<decision_record> decode_decision_record(std::string_view bytes);
+[[nodiscard]] result<growth_record> decode_growth_record(std::string_view bytes);
 [[nodiscard]] result<partition_snapshot> decode_partition_snapshot(std::string_view bytes);
 [[nodiscard]] result<dead_letter> decode_dead_letter(std::string_view bytes);
 

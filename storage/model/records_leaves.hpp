@@ -59,6 +59,12 @@ inline std::vector<offset_range> take_ranges(capnp::List<format::OffsetRange>::R
   return ranges;
 }
 
+inline void put_tally(format::Tally::Builder out, const tally& from) {
+  out.setCount(from.count);
+  out.setSum(from.sum);
+}
+inline tally take_tally(format::Tally::Reader in) { return {in.getCount(), in.getSum()}; }
+
 inline void put(format::Position::Builder out, const log_position& p) {
   out.setIndex(p.index.value);
   out.setEpoch(p.written.value);
@@ -172,6 +178,8 @@ inline void put(format::GroupCounts::Builder out, const group_counts& c) {
   sums.setDroppedUnread(c.dropped_unread.sum);
   sums.setFiltered(c.filtered.sum);
   sums.setRolledBack(c.rolled_back.sum);
+  if (c.compacted.count > 0)
+    put_tally(out.initCompacted(), c.compacted);
 }
 inline group_counts take(format::GroupCounts::Reader in) {
   const auto sums = in.getSums();
@@ -188,7 +196,16 @@ inline group_counts take(format::GroupCounts::Reader in) {
           .dropped_seen = in.getDroppedSeen(),
           .filtered = {in.getFiltered(), sums.getFiltered()},
           .rolled_back = {in.getRolledBack(), sums.getRolledBack()},
-          .overflowed = in.getOverflowed()};
+          .overflowed = in.getOverflowed(),
+          .compacted = take_tally(in.getCompacted())};
+}
+
+inline void put(format::AddressedRange::Builder out, const addressed_range& a) {
+  put(out.initOffsets(), a.offsets);
+  out.setGroup(text_of(a.group));
+}
+inline addressed_range take(format::AddressedRange::Reader in) {
+  return {take(in.getOffsets()), name_of(in.getGroup())};
 }
 
 } // namespace waybill::detail

@@ -25,6 +25,10 @@ public:
     for (std::size_t lane = 0; lane < lanes; ++lane)
       lacking_.insert(lane);
   }
+  void add_lane() {
+    lacking_.insert(waiting_.size());
+    waiting_.emplace_back();
+  }
   /// Appends the items to the lane.
   void add(std::size_t lane, std::vector<Item> items) {
     auto& queue = waiting_[lane];

@@ -8,12 +8,6 @@ namespace waybill {
 namespace detail {
 namespace {
 
-void put_tally(format::Tally::Builder out, const tally& from) {
-  out.setCount(from.count);
-  out.setSum(from.sum);
-}
-tally take_tally(format::Tally::Reader in) { return {in.getCount(), in.getSum()}; }
-
 void put_pages(capnp::List<format::RollbackPage>::Builder out,
                const std::vector<rollback_page>& from) {
   for (unsigned i = 0; i < out.size(); ++i) {

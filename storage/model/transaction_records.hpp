@@ -117,6 +117,7 @@ struct listed_part {
 struct batch_receipt {
   message_offset first{};
   log_position entry{};
+  std::uint32_t routed_by = 0; ///< its topic's partition count; 0: not known
   friend bool operator==(const batch_receipt&, const batch_receipt&) = default;
 };
 

@@ -145,10 +145,11 @@ struct transaction_codec {
 
   static void write(format::BatchReceipt::Builder out, const batch_receipt& from) {
     out.setFirst(from.first.value);
+    out.setRoutedBy(from.routed_by);
     detail::put(out.initEntry(), from.entry);
   }
   static batch_receipt read(format::BatchReceipt::Reader in) {
-    return {{in.getFirst()}, detail::take(in.getEntry())};
+    return {{in.getFirst()}, detail::take(in.getEntry()), in.getRoutedBy()};
   }
 
   static void write(format::RegisteredName::Builder out, const registered_name& from) {

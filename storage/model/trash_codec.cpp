@@ -178,6 +178,7 @@ stored_dead_letters(const partition_snapshot& state) {
 
 bool needs_format_4(const partition_snapshot& state) {
   return state.trash != trash_snapshot{} || !state.unclaimed.empty() || !state.unkept.empty() ||
+         state.growth != growth_state{} || state.compaction != compaction_state{} ||
          state.transactions.parts != parts_snapshot{} ||
          state.transactions.home != home_snapshot{} || !state.transactions.pages.empty() ||
          std::ranges::any_of(state.groups,
@@ -189,6 +190,9 @@ bool needs_format_4(const entry& e) {
     return record && record->discard.cause != discard_cause::none;
   };
   switch (e.kind) {
+  case entry_kind::growth:
+  case entry_kind::piece:
+    return true;
   case entry_kind::delivery:
     return discards(decode_delivery_record(e.body.view()));
   case entry_kind::redrive:

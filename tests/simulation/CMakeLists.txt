@@ -18,8 +18,8 @@ waybill_test(simulation_test OPTIMISED SOURCES simulation_test.cpp LIBRARIES way
              TIMEOUT 600)
 set_tests_properties(simulation_test PROPERTIES ENVIRONMENT WAYBILL_HISTORIES_PERCENT=2)
 waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
-             disk_stories_test.cpp transaction_history_test.cpp transaction_stories_test.cpp
-             LIBRARIES waybill_transaction_simulation)
+             disk_stories_test.cpp transaction_history_test.cpp transaction_stories_test.cpp topic_history_test.cpp
+             LIBRARIES waybill_topic_simulation)
 waybill_test(simulated_backup_test SOURCES backup_test.cpp LIBRARIES waybill_simulation waybill_shipping)
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 200
                      PROGRAMS waybill-simulate)
@@ -38,6 +38,15 @@ target_link_libraries(waybill-simulate-transactions PRIVATE waybill_transaction_
 waybill_link_hot_first(waybill-simulate-transactions waybill_nouns waybill_rules)
 waybill_program_test(simulate_transactions_command PROGRAMS waybill-simulate-transactions
                      COMMAND waybill-simulate-transactions --seed 1000 --histories 100)
+
+add_library(waybill_topic_simulation STATIC topic_clients.cpp topic_history.cpp topic_leader.cpp topic_world.cpp)
+target_link_libraries(waybill_topic_simulation PUBLIC waybill_transaction_simulation)
+target_compile_options(waybill_topic_simulation PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O2>)
+add_executable(waybill-simulate-topics topic_main.cpp)
+target_link_libraries(waybill-simulate-topics PRIVATE waybill_topic_simulation waybill_history_program)
+waybill_link_hot_first(waybill-simulate-topics waybill_nouns waybill_rules)
+waybill_program_test(simulate_topics_command PROGRAMS waybill-simulate-topics
+                     COMMAND waybill-simulate-topics --seed 1000 --histories 100)
 
 # The metadata has a world of its own: its histories need no partitions.
 add_library(waybill_metadata_simulation STATIC metadata_clients.cpp metadata_history.cpp metadata_world.cpp)

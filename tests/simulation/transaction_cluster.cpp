@@ -22,8 +22,9 @@ std::string words_for(const entry& e, const applied_entry& changes) {
   static constexpr std::array actions{"",        "open",   "hold_acks", "hold_position", "seal",
                                       "outcome", "end",    "fence",     "begin",         "join",
                                       "decide",  "finish", "name",      "reset"};
-  auto words = "partition " + std::to_string(e.partition.topic.value) + " commits entry " +
-               std::to_string(e.index.value) + " of kind " +
+  auto words = "partition " +
+               partition_text(std::to_string(e.partition.topic.value), e.partition.number) +
+               " commits entry " + std::to_string(e.index.value) + " of kind " +
                std::to_string(static_cast<int>(e.kind));
   if (e.kind == entry_kind::prepared)
     words += ", offset " + std::to_string(e.first_offset.value) + ", job " +
@@ -103,7 +104,10 @@ void transaction_cluster::restore(const transaction_cluster& from, const last_en
 // ---- Leaders ------------------------------------------------------------------------------------
 
 void transaction_cluster::depose(partition_id which, leader_fate fate, std::size_t kept) {
-  time.tell([which] { return "partition " + std::to_string(which.topic.value) + " fails over"; });
+  time.tell([which] {
+    return "partition " + partition_text(std::to_string(which.topic.value), which.number) +
+           " fails over";
+  });
   saw("failovers");
   auto& of = at(which);
   auto* const former = std::exchange(of.leader, nullptr);
@@ -125,7 +129,10 @@ void transaction_cluster::depose(partition_id which, leader_fate fate, std::size
 void transaction_cluster::elect(partition_id which) {
   auto& of = at(which);
   ++of.current.value;
-  of.leader = &leaders_.emplace_back(*this, of);
+  of.leader = leaders_
+                  .emplace_back(make_leader ? make_leader(of)
+                                            : std::make_shared<transaction_leader>(*this, of))
+                  .get();
   of.leader->rules().start(now());
 }
 
@@ -148,6 +155,8 @@ void transaction_cluster::commit(simulated_partition& of, log_index up_to) {
       count_acks(of, e);
     const auto changes = of.follower.apply(e, {}, nullptr);
     time.tell([&e, &changes] { return words_for(e, changes); });
+    if (on_commit)
+      on_commit(of, e, changes);
     if (const auto* const record = std::get_if<decision_record>(&changes.record))
       for (const auto& step : record->steps)
         witness(step);

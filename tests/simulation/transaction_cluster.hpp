@@ -37,6 +37,7 @@ struct simulated_partition {
   bool has_reader = false;         ///< a consumer of `lease_group` acknowledges all that it gets
   milliseconds loses_ends_until{}; ///< only the calls that end its parts are lost
   bool is_full = false, is_deleted = false;
+  topic_layout layout{};
 
   [[nodiscard]] const transaction_table& table() const { return follower.groups().transactions(); }
   [[nodiscard]] bool is_led() const { return leader != nullptr && leader->rules().is_leading(); }
@@ -97,7 +98,7 @@ public:
   [[nodiscard]] bool has_transactions() const;
 
   [[nodiscard]] simulated_partition& at(partition_id id) {
-    return partitions.at(id.topic.value - 1);
+    return *std::ranges::find(partitions, id, &simulated_partition::id);
   }
   [[nodiscard]] moment now() const { return {time.now(), began_ + time.now()}; }
   [[nodiscard]] milliseconds steps(std::uint64_t count) const {
@@ -113,6 +114,9 @@ public:
   restored_directory restored;
   bool writes_markers = false;
   std::deque<simulated_partition> partitions;
+  // For a `topic_world`; both may be empty.
+  std::function<std::shared_ptr<transaction_leader>(simulated_partition&)> make_leader;
+  std::function<void(simulated_partition&, const entry&, const applied_entry&)> on_commit;
 
 private:
   [[nodiscard]] transaction_leader* route(partition_id to);
@@ -120,7 +124,7 @@ private:
 
   history_outcome& outcome_;
   wall_time began_{std::chrono::years{50}};
-  std::deque<transaction_leader> leaders_; ///< also those that have ended
+  std::vector<std::shared_ptr<transaction_leader>> leaders_; ///< also those that have ended
   std::size_t under_way_ = 0;
   bool is_forced_ = false; ///< so atomicity is not promised
 };

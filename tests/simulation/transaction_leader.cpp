@@ -22,15 +22,17 @@ leader_terms terms_for(const transaction_cluster& cluster, const simulated_parti
           .committed = {},
           .is_clustered = true,
           .restored = cluster.restored,
-          .writes_markers = cluster.writes_markers};
+          .writes_markers = cluster.writes_markers,
+          .layout = of.layout};
 }
 
 } // namespace
 
-transaction_leader::transaction_leader(transaction_cluster& cluster, simulated_partition& of)
+transaction_leader::transaction_leader(transaction_cluster& cluster, simulated_partition& of,
+                                       growth_host* growth, compaction_host* compaction)
     : cluster_{cluster}, of_{of},
       served_(terms_for(cluster, of), of.retention, cluster.bounds,
-              {{*this, *this, *this}, *this, *this, *this, *this, *this}) {
+              {{*this, *this, *this}, *this, *this, *this, *this, *this, growth, compaction}) {
   served_.observe(*this);
 }
 

@@ -14,18 +14,20 @@ struct simulated_partition;
 /// A message's key is its offset modulo this.
 inline constexpr std::uint64_t simulated_keys = 3;
 
-class transaction_leader final : public lifetime,
-                                 disk_host,
-                                 record_host,
-                                 leader_host,
-                                 node_host,
-                                 client_host,
-                                 message_host,
-                                 transfer_host,
-                                 peer_host,
-                                 partition_observer {
+class transaction_leader : public lifetime,
+                           disk_host,
+                           record_host,
+                           leader_host,
+                           node_host,
+                           client_host,
+                           message_host,
+                           transfer_host,
+                           peer_host,
+                           partition_observer {
 public:
-  transaction_leader(transaction_cluster& cluster, simulated_partition& of);
+  transaction_leader(transaction_cluster& cluster, simulated_partition& of,
+                     growth_host* growth = nullptr, compaction_host* compaction = nullptr);
+  virtual ~transaction_leader() = default;
 
   [[nodiscard]] served_partition& served() { return served_; }
   [[nodiscard]] leader& rules() { return served_.lead(); }
@@ -43,9 +45,12 @@ public:
   /// Fetches all messages, and demands that each is committed. @pre it has begun
   void check_fetch();
 
-private:
+protected:
   [[nodiscard]] bool is_current() const;
   void soon(const std::function<void(const moment&)>& what);
+  void write_checkpoint(checkpoint made, host_answer<void> then) override;
+
+private:
   void check_delivery(message_offset offset) const;
 
   // In transaction_mistakes.cpp.
@@ -61,7 +66,6 @@ private:
   void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) override;
   void promise(epoch leading, host_answer<recovered_partition> then) override;
   void append(entries what, host_answer<log_index> then) override;
-  void write_checkpoint(checkpoint made, host_answer<void> then) override;
   void wake_at(milliseconds when) override;
   void end(const failure& why) override;
   [[nodiscard]] std::uint64_t draw() override;
@@ -105,7 +109,10 @@ private:
   void tell_record_changed(const std::string&) override { unused(); }
   void ask_to_claim(const std::string&, host_answer<void>) override { unused(); }
   bool offer_leadership(const std::string&, host_answer<void>) override { unused(); }
-  void read(message_offset, host_answer<bool>) override { unused(); }
+  void read(message_offset offset, host_answer<bool> then) override { read_message(offset, then); }
+  virtual void read_message(message_offset /*offset*/, const host_answer<bool>& /*then*/) {
+    unused();
+  }
   void find(wall_time, host_answer<message_offset>) override { unused(); }
   void read_letters(const std::string&, const std::vector<message_offset>&,
                     host_answer<letter_list>) override {

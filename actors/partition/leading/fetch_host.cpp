@@ -13,13 +13,20 @@ void fetch_host::endangered(message_offset /*below*/) {
   auto& state = served_.lead().state();
   const bool only_keeps =
       settings.keep.count() > 0 && settings.age.count() == 0 && settings.bytes == 0;
-  scope_.node->backlogs->update(backlog_bytes_, scope_.topic,
-                                only_keeps ? state.keeper().bytes_from(first_unread(state.groups()))
-                                           : 0);
+  scope_.node->backlogs->update(
+      backlog_bytes_, scope_.topic,
+      only_keeps ? state.keeper().bytes_from(
+                       std::max(first_unread(state.groups()), state.groups().compaction().horizon))
+                 : 0);
 }
 
 void fetch_host::read(message_offset from, std::uint64_t bytes_max,
                       host_answer<entry_list> then) const {
+  if (const auto* const piece = piece_with(served_.context().groups().compaction().pieces, from))
+    return when_answered<entry_list>(
+        scope_.self->request(scope_.reader(role::fetcher), scope_.patience(), atom::fetch_v,
+                             scope_.partition, piece->entry, from, bytes_max),
+        scope_.gate(std::move(then)));
   entries found;
   for (std::uint64_t bytes = 0; bytes < bytes_max;) {
     const auto cached = scope_.node->cache.find(scope_.partition, from);

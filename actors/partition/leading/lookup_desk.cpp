@@ -50,6 +50,15 @@ caf::result<T> lookup_desk::ask_backup_service(Question... question) const {
 
 // ---- The state ----------------------------------------------------------------------------------
 
+static compaction_view compaction_view_of(const compaction_state& state) {
+  compaction_view view{.horizon = state.horizon,
+                       .carried = carried_by(state.pieces).count,
+                       .removed = state.removed.all().count};
+  for (const auto& each : state.pieces)
+    view.bytes += each.stored_bytes;
+  return view;
+}
+
 partition_view view_without_store(const leader_scope& scope, leader& lead,
                                   std::span<const std::string> groups) {
   const auto& record = lead.in_sync().record();
@@ -73,6 +82,7 @@ partition_view view_without_store(const leader_scope& scope, leader& lead,
   view.longest_wait = state.longest_wait();
   const auto& table = state.groups().transactions();
   const auto& counts = table.counts();
+  view.compaction = compaction_view_of(lead.state().groups().compaction());
   view.transactions = {counts.prepared.count, table.undecided_offsets().count(),
                        counts.committed.count, counts.rolled_back.count, counts.expired.count};
   if (const auto first = table.next_undecided({}))
@@ -97,6 +107,7 @@ partition_view lookup_desk::describe() const {
     return view_without_store(scope_, leader_, {});
   auto view = view_without_store(scope_, leader_, leader_.state().groups().group_names());
   log_extent::read(*scope_.node->data, scope_.partition).add_to(view);
+  view.compaction.waits_for = served_.compaction().holder();
   return view;
 }
 
@@ -125,6 +136,10 @@ caf::result<finding> lookup_desk::explain(const std::string& group) const {
     if (const auto end = served_.fetches(now).high_watermark();
         end < leader_.state().next_offset() && facts.state.committed <= end)
       facts.fetch_stops_at = end;
+  if (const auto gate = served_.growth().gate_of(group)) {
+    facts.gate_partition = gate->partition;
+    facts.gate_message = gate->message;
+  }
   return diagnose(facts);
 }
 

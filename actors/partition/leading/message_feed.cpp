@@ -9,6 +9,15 @@ constexpr std::uint64_t read_ahead_bytes = 1u << 20;
 constexpr std::uint64_t taken_bytes_max = 4u << 20; ///< of messages, for one call
 constexpr milliseconds read_ahead_idle_max{5'000};
 
+std::vector<cached_entry_ptr> to_cached(const entries& found) {
+  std::vector<cached_entry_ptr> all;
+  for (const auto& e : found)
+    if (e.message_count > 0)
+      if (auto made = make_cached_entry(e))
+        all.push_back(*std::move(made));
+  return all;
+}
+
 } // namespace
 
 std::optional<message_facts> message_feed::facts_of(message_offset offset, wants_key key) {
@@ -25,14 +34,34 @@ std::optional<whole_message> message_feed::message_at(message_offset offset) {
   return whole_message{std::move(found->bytes), found->published, found->origin};
 }
 
+std::optional<message_offset> message_feed::gap_end(message_offset offset) {
+  const auto* const piece = piece_at(offset);
+  return piece != nullptr ? pump_.gap_end(*piece, offset) : offset;
+}
+
+void message_feed::read_piece(const piece_summary& piece, host_answer<bool> then) {
+  host_answer<entry_list> keep = [this, piece, then = std::move(then)](
+                                     const result<entry_list>& found, const moment& now) {
+    const auto* const listed = piece_at(piece.offsets.first);
+    if (listed == nullptr || *listed != piece) // the caller looks again, and finds its successor
+      return then(true, now);
+    if (!found)
+      return then(found.error().code == ec::not_found ? result<bool>{false} : found.error(), now);
+    pump_.keep_piece(piece, to_cached(**found));
+    then(true, now);
+  };
+  when_answered<entry_list>(scope_.self->request(scope_.reader(role::storage_reader),
+                                                 scope_.patience(), atom::fetch_v, scope_.partition,
+                                                 piece.entry, message_offset{},
+                                                 std::uint64_t{UINT64_MAX}),
+                            scope_.gate(std::move(keep)));
+}
+
 void message_feed::read(message_offset offset, host_answer<bool> then) {
+  if (const auto* const piece = piece_at(offset))
+    return read_piece(*piece, std::move(then));
   const auto keep = [this](const entry_list& found) {
-    std::vector<cached_entry_ptr> read;
-    for (const auto& e : *found)
-      if (e.message_count > 0)
-        if (auto made = make_cached_entry(e))
-          read.push_back(*std::move(made));
-    pump_.keep_ahead(read);
+    pump_.keep_ahead(to_cached(*found));
     return !found->empty();
   };
   when_answered<entry_list>(scope_.self->request(scope_.reader(role::storage_reader),

@@ -19,6 +19,7 @@ private:
   std::optional<message_facts> facts_of(message_offset offset, wants_key key) override;
   std::optional<whole_message> message_at(message_offset offset) override;
   const message_view* view_of(message_offset offset) override { return pump_.view_of(offset); }
+  std::optional<message_offset> gap_end(message_offset offset) override;
   void read(message_offset offset, host_answer<bool> then) override;
   void hand_out(const std::vector<delivery_order>& orders) override;
   void find(wall_time stamp, host_answer<message_offset> then) override;
@@ -29,6 +30,10 @@ private:
 
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
   void turned() override;
+  [[nodiscard]] const piece_summary* piece_at(message_offset offset) const {
+    return piece_with(served_.lead().state().groups().compaction().pieces, offset);
+  }
+  void read_piece(const piece_summary& piece, host_answer<bool> then);
   [[nodiscard]] delivery_pump::epoch_list epochs() const { return served_.lead().state().epochs(); }
 
   const leader_scope& scope_;

@@ -33,7 +33,10 @@ void transfer_lines::open(const std::string& topic, partition_id target,
     if ((*found)->id != target.topic)
       return answer(
           failure{ec::unknown_topic, "the topic \"" + topic + "\" was deleted meanwhile"});
-    const auto& place = (*found)->partitions.at(target.number);
+    if (target.number >= (*found)->partitions.size())
+      return answer(
+          failure{ec::partition_offline, "this node has not heard yet that the topic has grown"});
+    const auto& place = (*found)->partitions[target.number];
     if (!place.leader)
       return answer(place.why);
     const std::uint64_t instance = node_.draw() | 1; // never 0

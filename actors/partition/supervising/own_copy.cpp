@@ -142,7 +142,8 @@ void own_copy::begin_leader(won_claim won) {
                              .replicas = topic_.record.replicas,
                              .peers = {},
                              .applied = std::move(won.applied),
-                             .partitions = topic_.record.partitions};
+                             .partitions = topic_.record.partitions,
+                             .layout = layout_of(topic_.record)};
   for (const auto& [node, each] : all_.peers.news_for_leaders())
     args.peers.push_back(each);
   leader_ = spawn_partition_leader(scope_.self->system(), std::move(args));
@@ -159,8 +160,12 @@ void own_copy::leads(epoch since) {
 }
 
 void own_copy::leader_waits(const std::string& why) {
-  if (leader_ && !knows_leader())
-    change_reason({ec::partition_offline, why});
+  if (!leader_ || knows_leader())
+    return;
+  change_reason({ec::partition_offline, why});
+  // A single node's start must not wait for the child of a damaged partition.
+  if (!scope_.is_clustered() && !std::exchange(has_begun_, true))
+    all_.desk.partition_begun(topic_);
 }
 
 void own_copy::end_leader(const failure& why) { scope_.self->send_exit(leader_, to_error(why)); }

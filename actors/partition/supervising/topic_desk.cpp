@@ -114,7 +114,6 @@ bool topic_desk::have_all_begun() {
 
 std::optional<failure> topic_desk::check_room(const std::string& name,
                                               std::uint32_t partitions) const {
-  const auto& most = all_.scope.node->bounds.partitions;
   if (!is_valid_name(name))
     return failure{ec::bad_name, "\"" + name +
                                      "\" is not a valid topic name: use 1 to 128 characters of a-z "
@@ -127,15 +126,21 @@ std::optional<failure> topic_desk::check_room(const std::string& name,
     return failure{ec::topic_exists, "topic \"" + name + "\" already exists"};
   if (name == transactions_topic && partitions == transaction_homes) // no limit stops `tx.commit`
     return std::nullopt;
+  return check_partitions(partitions, {});
+}
+
+std::optional<failure> topic_desk::check_partitions(std::uint32_t partitions,
+                                                    const topic_record& before) const {
+  const auto& most = all_.scope.node->bounds.partitions;
   if (partitions < 1 || partitions > most.partitions_max)
     return failure{partitions < 1 ? ec::bad_argument : ec::limit_reached,
                    "a topic must have 1 to " + std::to_string(most.partitions_max) +
                        " partitions (partitions.partitions-max), not " +
                        std::to_string(partitions)};
-  if (all_.topics.topics_in_all() >= most.topics_max)
+  if (before.partitions == 0 && all_.topics.topics_in_all() >= most.topics_max)
     return failure{ec::limit_reached, "there are " + std::to_string(all_.topics.topics_in_all()) +
                                           " topics, the most that partitions.topics-max allows"};
-  const auto total = all_.topics.partitions_in_all() + partitions;
+  const auto total = all_.topics.partitions_in_all() + partitions - before.partitions;
   if (total > most.partitions_total_max)
     return failure{ec::limit_reached, "the node would have " + std::to_string(total) +
                                           " partitions, more than " +
@@ -236,33 +241,33 @@ void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void
     return answer(failure{ec::bad_argument, *std::move(why)});
   all_.topics.reserve(name, record);
   creators_[name] = std::move(answer);
-  if (is_clustered)
-    write_partitions(name, record);
-  else
-    write_topic(name, record);
-}
-
-/// The partitions' records come first: the topic exists once its own record does.
-void topic_desk::write_partitions(const std::string& name, const topic_record& record) {
-  auto roomy = all_.peers.placeable();
-  for (auto& each : roomy)
-    each.leaders = all_.leaders.count_of(each.name);
-  const auto live = std::min<std::size_t>(record.replicas, roomy.size());
-  auto places = spread_replicas(std::move(roomy), record.partitions, live);
-  // Nodes that are away fill their replicas when they are back. Finding them is slow.
-  auto awaited = live < record.replicas ? awaited_nodes() : std::vector<std::string>{};
-  awaited.resize(record.replicas - live);
-  const auto one_written = after_all(places.size(), [this, name, record](const result<void>& all) {
+  if (!is_clustered)
+    return write_topic(name, record);
+  write_partitions(record, 0, [this, name, record](const result<void>& all) {
     if (all)
       write_topic(name, record);
     else
       answer_creator(name, all);
   });
+}
+
+/// The partitions' records come first: the topic exists once its own record does.
+void topic_desk::write_partitions(const topic_record& record, std::uint32_t from,
+                                  answer_to<void> then) {
+  auto roomy = all_.peers.placeable();
+  for (auto& each : roomy)
+    each.leaders = all_.leaders.count_of(each.name);
+  const auto live = std::min<std::size_t>(record.replicas, roomy.size());
+  auto places = spread_replicas(std::move(roomy), record.partitions - from, live);
+  // Nodes that are away fill their replicas when they are back. Finding them is slow.
+  auto awaited = live < record.replicas ? awaited_nodes() : std::vector<std::string>{};
+  awaited.resize(record.replicas - live);
+  const auto one_written = after_all(places.size(), std::move(then));
   for (std::uint32_t number = 0; number < places.size(); ++number) {
     partition_record first;
     first.replicas = std::move(places[number]);
     first.replicas.insert(first.replicas.end(), awaited.begin(), awaited.end());
-    all_.scope.put(partition_key({record.id, number}), 0, to_text(first),
+    all_.scope.put(partition_key({record.id, from + number}), 0, to_text(first),
                    [one_written](const result<versioned_record>& after) {
                      one_written(after ? result<void>{} : after.error());
                    });
@@ -342,9 +347,18 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
     return failure{ec::overloaded,
                    "this node cannot tell yet whether the topic's maximum retention "
                    "is current: try again, or set that too"};
+  if (all_.scope.is_clustered() && all_.topics.is_in_doubt() &&
+      is_compacted(changed_kafka_options(t.record.kafka, change)) &&
+      !is_compacted(changed_kafka_options({}, change)))
+    return failure{ec::overloaded, "this node cannot tell yet whether the topic is still "
+                                   "compacted: try again, or set that too"};
   if (const auto next = changed_kafka_options(t.record.kafka, change); next != t.record.kafka)
     if (auto why = check_kafka_options(next, *all_.scope.node))
       return why;
+  if (t.name.starts_with("waybill.") && !is_compacted(t.record.kafka) &&
+      is_compacted(changed_kafka_options(t.record.kafka, change)))
+    return failure{ec::bad_argument,
+                   "topic \"" + t.name + "\" is an internal one, and cannot be compacted"};
   if (change.replicas == 0)
     return std::nullopt;
   if (all_.scope.is_clustered() && change.replicas < t.record.min_in_sync)

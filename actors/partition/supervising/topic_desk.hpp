@@ -23,6 +23,8 @@ public:
   void create(const std::string& name, topic_wish wish, answer_to<void> answer);
   /// Answers when the record says so. Replicas come and go after that.
   void set(const std::string& name, const topic_update& change, answer_to<void> answer);
+  /// Answers when each new partition is born.
+  void grow(const topic_growth& request, const answer_to<void>& answer);
   /// Answers when this node's copies and the record are gone.
   void remove(const std::string& name, answer_to<void> answer);
   /// @errors `unknown_topic`, also if the name is another topic's
@@ -52,7 +54,15 @@ private:
                                                     const topic_update& change) const;
   [[nodiscard]] bool is_whole_cluster() const;
   [[nodiscard]] std::vector<std::string> awaited_nodes() const;
-  void write_partitions(const std::string& name, const topic_record& record);
+  [[nodiscard]] std::optional<failure> check_partitions(std::uint32_t partitions,
+                                                        const topic_record& before) const;
+  [[nodiscard]] std::optional<failure> check_growth(const known_topic_state& t,
+                                                    const topic_growth& request) const;
+  [[nodiscard]] static std::uint32_t replicas_of(const known_topic_state& t);
+  void await_children(const topic_growth& request, const answer_to<void>& answer,
+                      const result<void>& written);
+  /// Those from `from` on. A record that is there already stays.
+  void write_partitions(const topic_record& record, std::uint32_t from, answer_to<void> then);
   void write_topic(const std::string& name, const topic_record& record);
   void answer_creator(const std::string& name, const result<void>& outcome);
 

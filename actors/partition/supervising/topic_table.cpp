@@ -66,6 +66,7 @@ topic_ptr topic_table::view_of(topic& t) {
   view->confirms = t.record.confirms;
   view->replicas = t.record.replicas;
   view->kafka = t.record.kafka;
+  view->earlier_counts = t.record.earlier_counts;
   if (t.is_in_trash()) {
     view->deletion = t.record.deletion;
     view->kept_until = all_.trash.kept_until(t.record);
@@ -109,8 +110,10 @@ retention_settings topic_table::leaders_retention(const topic& t) const {
 
 void topic_table::tell_leaders(const topic& t) const {
   for (const auto& each : t.partitions)
-    if (each.leader())
+    if (each.leader()) {
+      all_.scope.self->send(each.leader(), atom::retain_v, layout_of(t.record));
       all_.scope.self->send(each.leader(), atom::retain_v, leaders_retention(t), t.record.replicas);
+    }
 }
 
 void topic_table::take_doubt(const versioned_list& records) {
@@ -166,6 +169,7 @@ void topic_table::take(const std::string& name, const topic_record& record) {
     return begin(t);
   all_.stored.remember(t, {});
   tell_leaders(t);
+  add_partitions(t);
   if (record.deleted && !had_ended)
     end(t);
 }
@@ -193,6 +197,7 @@ void topic_table::rename(topic& t, const std::string& name, const topic_record& 
   look_at_gauges();
   all_.stored.remember(t, {});
   all_.desk.renamed(former);
+  add_partitions(t);
   if (record.deleted)
     end(t);
   if (next)
@@ -215,27 +220,47 @@ void topic_table::begin(topic& t) {
     each.begin({});
 }
 
+void topic_table::add_partitions(topic& t) {
+  const auto first = static_cast<std::uint32_t>(t.partitions.size());
+  if (first >= t.record.partitions || t.record.deleted)
+    return;
+  for (auto number = first; number < t.record.partitions; ++number)
+    t.partitions.emplace_back(all_, t, number);
+  t.view.reset();
+  look_at_gauges();
+  all_.scope.node->grown.set(t.record.id, t.record.partitions);
+  if (const auto sessions =
+          find_role<session_supervisor_actor>(all_.scope.self->system(), role::session_supervisor))
+    all_.scope.self->send(sessions, atom::changed_v, t.record.id);
+  if (all_.scope.is_clustered())
+    return read_partitions(t);
+  for (auto number = first; number < t.partitions.size(); ++number)
+    t.partitions[number].begin({});
+}
+
 void topic_table::read_partitions(topic& t) {
-  for (auto& each : t.partitions)
-    each.await_leader();
+  for (auto number = t.read_count; number < t.partitions.size(); ++number)
+    t.partitions[number].await_leader();
   t.is_being_read = true;
-  all_.scope.list(partition_prefix(t.record.id), [this, id = t.record.id](
-                                                     const result<versioned_list>& records) {
-    auto* const read = find(id);
-    if (!read)
-      return;
-    read->is_being_read = false;
-    if (!records) {
-      read->is_unread = true;
-      return;
-    }
-    const std::map<std::string, versioned_record> by_key(records->begin(), records->end());
-    for (std::uint32_t number = 0; number < read->partitions.size(); ++number)
-      if (const auto found = by_key.find(partition_key({id, number})); found != by_key.end())
-        read->partitions[number].begin(found->second);
-      else
-        read->partitions[number].lack_record();
-  });
+  all_.scope.list(
+      partition_prefix(t.record.id),
+      [this, id = t.record.id, count = t.record.partitions](const result<versioned_list>& records) {
+        auto* const read = find(id);
+        if (!read)
+          return;
+        read->is_being_read = false;
+        if (!records) {
+          read->is_unread = true;
+          return;
+        }
+        const std::map<std::string, versioned_record> by_key(records->begin(), records->end());
+        for (auto& number = read->read_count;
+             number < std::min<std::size_t>(count, read->partitions.size()); ++number)
+          if (const auto found = by_key.find(partition_key({id, number})); found != by_key.end())
+            read->partitions[number].begin(found->second);
+          else
+            read->partitions[number].lack_record();
+      });
 }
 
 void topic_table::read_unread() {
@@ -258,7 +283,11 @@ void topic_table::release(const std::string& name) {
     erase(name);
 }
 
-void topic_table::set_record(topic& t, const topic_record& record) {
+void topic_table::set_record(topic& t, topic_record record) {
+  if (!t.partitions.empty()) {
+    raise_counts(record, t.record.earlier_counts);
+    raise_counts(record, {static_cast<std::uint32_t>(t.partitions.size())});
+  }
   uncount(t);
   t.record = record;
   if (t.is_in_trash())
@@ -377,6 +406,7 @@ void topic_table::forget(topic& t) {
   names_.erase(id);
   erase(name);
   all_.stored.forget(id);
+  all_.scope.node->grown.forget(id);
   all_.desk.forgotten(id, name);
   if (next)
     take(name, *next);

@@ -21,6 +21,7 @@ struct known_topic_state {
   topic_record record;
   std::deque<own_copy> partitions{}; ///< none: the topic's record is being written
   topic_ptr view{};                  ///< for clients; null: it must be made anew
+  std::uint32_t read_count = 0;      ///< so many first partitions have had their records
   bool is_unread = false;            ///< the records of its partitions could not be read yet
   bool is_being_read = false;        ///< those records were asked for
   bool is_gone = false;              ///< the coordinator has no record of it any more
@@ -86,10 +87,12 @@ public:
 
 private:
   void begin(topic& t);
+  /// Begins the partitions that the record has gained.
+  void add_partitions(topic& t);
   void rename(topic& t, const std::string& name, const topic_record& record);
   void read_partitions(topic& t);
   void tell_leaders(const topic& t) const;
-  void set_record(topic& t, const topic_record& record);
+  void set_record(topic& t, topic_record record);
   /// Takes the topic out of the sums.
   void uncount(const topic& t);
   void erase(const std::string& name);

@@ -156,6 +156,10 @@ constexpr std::array kinds{
                "the free disk space.",
                "Consume them, delete abandoned groups, or let them expire with `waybill topic set "
                "TOPIC --keep AGE --retain-age AGE`."},
+    alarm_kind{
+        "compaction-failed",
+        "A partition cannot be compacted, so it grows. Nothing was removed by the failed step.",
+        "Run `waybill audit TOPIC`. The leader keeps trying."},
     alarm_kind{"queue-full", "A group or queue has reached its length limit, and refuses messages.",
                "Add consumers, or raise the limit with `waybill group set` or the queue's policy."},
     alarm_kind{"queue-overflowing",

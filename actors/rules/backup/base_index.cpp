@@ -49,7 +49,8 @@ std::string add_section(base_index& index, const archive_section& section,
     return {};
   }
   if (section.kind == section_kind::topic) {
-    index.topics[id.topic] = {section.name, id.number, section.time};
+    auto& known = index.topics[id.topic]; // a node may not have heard of a growth yet
+    known = {section.name, std::max(known.partitions, id.number), section.time};
     return {};
   }
   const auto topic = index.topics.find(id.topic);

@@ -98,6 +98,10 @@ std::vector<named_entry> entries_named_by(const entry& e) {
     const auto body = decode_publish_body(e.body.view());
     if (const auto id = body ? transaction_of(*body) : std::nullopt)
       names.push_back({id->home, id->entry.index});
+  } else if (e.kind == entry_kind::growth) {
+    const auto record = decode_growth_record(e.body.view());
+    if (const auto parent = record ? record->parent : std::nullopt)
+      names.push_back({{e.partition.topic, parent->number}, record->parents_entry});
   } else if (e.kind == entry_kind::decision) {
     if (const auto record = decode_decision_record(e.body.view()))
       for (const auto& step : record->steps)

@@ -25,8 +25,10 @@ bool restoration::partition_plan::reads(const log_run& run) const {
   if (run.count() == 0 || run.to.at.index > end.at.index)
     return false;
   const auto range = std::ranges::upper_bound(needed, run.from.next_offset, {}, &offset_range::end);
-  return run.to.at.index >= start || (range != needed.end() && range->first < run.to.next_offset &&
-                                      run.from.next_offset < run.to.next_offset);
+  return run.to.at.index >= start ||
+         pieces.count_in({{run.from.at.index.value + 1}, run.to.at.index}) > 0 ||
+         (range != needed.end() && range->first < run.to.next_offset &&
+          run.from.next_offset < run.to.next_offset);
 }
 
 /// Without `until`, a state from after the base's claim is taken only if a gap demands it. What
@@ -97,6 +99,7 @@ result<std::vector<restore_gap>> restoration::plan(std::span<const partition_id>
       return state.error();
     each.start = state->state.at.index;
     each.needed = std::move(state->needed);
+    each.pieces = piece_entries{state->state.compaction};
   }
   const auto surveyed =
       from_.for_each_section([this](const archive_section& section, const section_ref&) {

@@ -66,6 +66,7 @@ private:
     const archived_state* state = nullptr; ///< null: the log is replayed from its first entry
     log_index start{};                     ///< the state's
     std::vector<offset_range> needed{};    ///< by the state
+    piece_entries pieces{};                ///< likewise
     shipped_log filled{};                  ///< the runs up to the state that are worth reading
     log_point end{};                       ///< the last run to be read, which `until` may cut
     log_index cut{};

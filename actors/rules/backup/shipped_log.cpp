@@ -55,9 +55,12 @@ void shipped_log::append(const log_run& run) {
 
 bool shipped_log::lacks_for(const checkpoint& state) const {
   const auto at = state.state.at.index;
+  const piece_entries pieces{state.state.compaction};
   return std::ranges::any_of(gaps_, [&](const dropped_range& gap) {
     if (gap.entries.last > at)
       return gap.entries.first <= at;
+    if (pieces.count_in(gap.entries) > 0)
+      return true;
     const auto needed =
         std::ranges::upper_bound(state.needed, gap.offsets.first, {}, &offset_range::end);
     return gap.offsets.first < gap.offsets.end && needed != state.needed.end() &&

@@ -4,6 +4,8 @@
 
 #include "actors/rules/books/chain_walk.hpp"
 #include "actors/rules/books/damage.hpp"
+#include "actors/rules/delivery/groups_compaction.hpp"
+#include "storage/model/pieces.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -36,6 +38,12 @@ offset_ranges undecided_of(const transactions_snapshot& transactions) {
   return to_set(std::move(undecided));
 }
 
+audited_compaction compaction_books(const compaction_state& state, const tally& carried) {
+  return {
+      state.covered,           carried,       state.removed.superseded, state.removed.tombstones,
+      state.removed.invisible, state.released};
+}
+
 /// A message appears once for each transaction that holds its ack.
 std::vector<offset_range> held_acks_of(const transactions_snapshot& transactions,
                                        const std::string& group) {
@@ -62,6 +70,7 @@ struct auditor::impl {
   std::map<std::string, std::vector<message_offset>> dead_letters;
   const offset_ranges undecided = undecided_of(basis.state.transactions);
   const offset_ranges rolled_back = to_set(basis.state.transactions.rolled_back);
+  std::set<log_index> read_pieces; ///< of the state, and as it lists them
 
   impl(audit_basis b, dropped_books dropped)
       : basis{std::move(b)}, faults{partition_text(basis.topic, basis.partition.number)},
@@ -75,6 +84,8 @@ struct auditor::impl {
   audited_group draw_up(const group_snapshot& group);
   void check_transactions(audited_partition& books);
   void check_trash();
+  void read_piece(const waybill::entry& e);
+  void check_compaction(audited_partition& books);
   void check_dead_letters(const group_snapshot& group, const offset_ranges& needed,
                           audited_group& books);
   void check_held(const std::string& group, const offset_ranges& needed, audited_group& books);
@@ -191,6 +202,37 @@ void auditor::impl::check_transactions(audited_partition& books) {
                std::to_string(books.prepared.count) + " were counted");
 }
 
+void auditor::impl::read_piece(const waybill::entry& e) {
+  const auto header = decode_piece_header(e.body.view());
+  const auto* const listed =
+      header ? piece_with(basis.state.compaction.pieces, header->summary.offsets.first) : nullptr;
+  if (listed != nullptr && listed->entry == e.index && listed->offsets == header->summary.offsets &&
+      listed->carried == header->summary.carried && decode_piece_runs(e.body.view()))
+    read_pieces.insert(e.index);
+}
+
+/// From here on the offsets of a piece count as present if the piece is.
+void auditor::impl::check_compaction(audited_partition& books) {
+  const auto& state = basis.state.compaction;
+  auto present = without(walk.present, offsets_in_pieces(state));
+  tally carried;
+  for (const auto& each : state.pieces) {
+    if (!read_pieces.contains(each.entry)) {
+      faults.add(to_text(each.offsets) + ": compacted into entry " +
+                     std::to_string(each.entry.value) + ", which is missing or has other messages",
+                 fault_names::messages);
+      continue;
+    }
+    present.push_back(each.offsets);
+    carried += each.carried;
+  }
+  walk.present = to_set(std::move(present));
+  books.compaction = compaction_books(state, carried);
+  if (state.covered != carried + state.removed.all() + state.released)
+    faults.add("the messages that compaction has carried or removed are not the " +
+               std::to_string(state.covered.count) + " that it has covered");
+}
+
 /// What can be restored, or waits for a later group, must be in the log.
 void auditor::impl::check_trash() {
   for (const auto& item : basis.state.trash.items)
@@ -219,6 +261,7 @@ audited_group auditor::impl::draw_up(const group_snapshot& group) {
   books.dropped_unread = counted(group.counts.dropped_unread);
   books.filtered = counted(group.counts.filtered);
   books.rolled_back = counted(group.counts.rolled_back);
+  books.compacted = counted(group.counts.compacted);
   const auto needed = needed_by(group, basis.state.next_offset);
   fault(group.group, common(needed, rolled_back), "rolled back, and not settled");
   fault(group.group, without(needed, walk.present), "not settled, and no longer in the log");
@@ -231,7 +274,7 @@ audited_group auditor::impl::draw_up(const group_snapshot& group) {
   const auto have_their_place = books.acked + books.ready + books.leased + books.delayed +
                                 books.dead + books.redriven + books.purged + books.for_others +
                                 books.skipped + books.dropped_unread + books.filtered +
-                                books.undecided + books.rolled_back;
+                                books.undecided + books.rolled_back + books.compacted;
   if (came.count == have_their_place.count && came != have_their_place)
     faults.add("group '" + group.group +
                "': as many messages are settled or held as arrived, but not the same ones");
@@ -244,7 +287,11 @@ auditor::auditor(audit_basis basis, dropped_books dropped)
 auditor::~auditor() = default;
 auditor::auditor(auditor&&) noexcept = default;
 
-void auditor::entry(const struct entry& e) { impl_->walk.entry(e); }
+void auditor::entry(const struct entry& e) {
+  impl_->walk.entry(e);
+  if (e.kind == entry_kind::piece)
+    impl_->read_piece(e);
+}
 
 void auditor::unreadable(const std::string& what) {
   impl_->faults.add(std::string{unread_fault} + what);
@@ -276,6 +323,7 @@ audited_partition auditor::close() {
   books.next_offset = state.next_offset;
   books.epochs = state.epochs;
   impl_->check_transactions(books);
+  impl_->check_compaction(books);
   impl_->check_trash();
   bool groups_balance = true;
   for (const auto& group : state.groups) {
@@ -308,6 +356,9 @@ std::vector<std::string> differences(const partition_snapshot& leader,
                                         replica.expired};
   if (transactions != leader.transactions.counts)
     found.emplace_back("its transactions differ from its leader's");
+  if (replica.compaction !=
+      compaction_books(leader.compaction, carried_by(leader.compaction.pieces)))
+    found.emplace_back("its compacted messages differ from its leader's");
   const auto same = [&](const tally& a, const tally& b) {
     return leader.has_sums ? a == b : a.count == b.count;
   };
@@ -320,7 +371,7 @@ std::vector<std::string> differences(const partition_snapshot& leader,
              !same(c.redriven, theirs->redriven) || !same(c.purged, theirs->purged) ||
              !same(c.for_others, theirs->for_others) || !same(c.skipped, theirs->skipped) ||
              !same(c.reopened, theirs->reopened) || !same(c.filtered, theirs->filtered) ||
-             !same(c.rolled_back, theirs->rolled_back) ||
+             !same(c.compacted, theirs->compacted) || !same(c.rolled_back, theirs->rolled_back) ||
              !same(c.dropped_unread, theirs->dropped_unread) || c.expired != theirs->expired ||
              c.overflowed != theirs->overflowed ||
              theirs->held != tally_of(common(to_set(held_acks_of(leader.transactions, ours.group)),

@@ -28,7 +28,16 @@ struct audited_group {
   tally rolled_back{};          ///< while the group had not settled them
   std::uint64_t overflowed = 0; ///< of all that became dead letters
   std::uint64_t held = 0;       ///< of `leased` and `ready`: a transaction holds their acks
+  tally compacted{};            ///< compaction had removed them before the group came to need them
 };
+/// covered = carried + superseded + tombstones + invisible + released: see `compaction_state`.
+struct audited_compaction {
+  tally covered{};
+  tally carried{}; ///< counted by reading the pieces
+  tally superseded{}, tombstones{}, invisible{}, released{};
+  friend bool operator==(const audited_compaction&, const audited_compaction&) = default;
+};
+
 struct audited_partition {
   partition_id partition;
   tally confirmed;           ///< counted when committed
@@ -48,6 +57,7 @@ struct audited_partition {
   // In all books: prepared = undecided + committed + rolled_back + expired.
   tally prepared{}, undecided{}, committed{}, rolled_back{};
   tally expired{}; ///< undecided when the topic's retention dropped them
+  audited_compaction compaction{};
 };
 
 /// The leader's view at the moment of the audit: its replicated state at the commit index, and the

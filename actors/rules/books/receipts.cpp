@@ -48,6 +48,25 @@ verify_result judge_receipt(const entry& there, message_offset offset,
   return found;
 }
 
+verify_result judge_compacted(verify_result original, std::span<const log_place> runs,
+                              message_offset offset, const log_position& claimed) {
+  const auto run = std::ranges::upper_bound(runs, offset, {},
+                                            [](const log_place& each) { return each.offsets.end; });
+  if (run != runs.end() && run->offsets.first <= offset) {
+    auto found = judge_place(run->at, run->offsets, offset, claimed);
+    found.transaction = original.transaction;
+    found.compaction = compaction_fate::carried;
+    return found;
+  }
+  if (original.found == verify_finding::in_log || original.found == verify_finding::dropped)
+    return {verify_finding::dropped,
+            "removed by compaction",
+            {},
+            original.transaction,
+            compaction_fate::superseded};
+  return original;
+}
+
 verify_result judge_unreadable(const std::optional<log_place>& known, message_offset offset,
                                const log_position& claimed, const std::string& why) {
   if (!known || known->at.index != claimed.index)

@@ -51,6 +51,7 @@ struct verify_result {
   std::vector<replica_finding> replicas{}; ///< the leader's first; empty: only one store was asked
   /// A store says `unknown` of a prepared message, and the leader replaces that (`outcome_of`).
   message_outcome transaction = message_outcome::plain;
+  compaction_fate compaction = compaction_fate::none;
 };
 
 /// The epoch that wrote this index; null: the index is older than the remembered epochs.
@@ -82,6 +83,11 @@ struct verify_result {
 [[nodiscard]] verify_result judge_unreadable(const std::optional<log_place>& known,
                                              message_offset offset, const log_position& claimed,
                                              const std::string& why);
+
+/// Judges a receipt whose offset lies in a piece, which has these runs.
+/// @param original as its own entry, or the dropped range, has judged it
+[[nodiscard]] verify_result judge_compacted(verify_result original, std::span<const log_place> runs,
+                                            message_offset offset, const log_position& claimed);
 
 /// Combines the findings of all replicas. The leader's finding counts, but a replica that has
 /// another message there, or has lost the message, voids the proof. A replica that lags or does not

@@ -132,6 +132,8 @@ result<void> storyteller::entry(const struct entry& e) {
     is_written_ = true;
     break;
   case entry_kind::producer:
+  case entry_kind::growth:
+  case entry_kind::piece:
     break;
   }
   return {};

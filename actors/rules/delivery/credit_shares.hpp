@@ -44,6 +44,11 @@ public:
   /// Changes the whole credit. A single partition gets it at once; several shrink or grow at the
   /// next `rebalance`.
   void resize(std::uint32_t messages, std::uint64_t bytes);
+  /// There are so many partitions now. The new ones get their shares at the next `rebalance`.
+  void add_partitions(std::size_t count) {
+    parts_.resize(count);
+    resize(messages_, bytes_);
+  }
   /// Whether `rebalance` may have something to do: a partition wants more than it has.
   [[nodiscard]] bool wanting() const;
   [[nodiscard]] std::uint64_t out() const noexcept { return static_cast<std::uint64_t>(sums_.out); }

@@ -59,7 +59,9 @@ groups_listener* deliveries::listener(const moment& now, proposal_number own) {
 
 auto deliveries::impl::add(const group& g) -> member& {
   auto& added =
-      groups.emplace(g.name(), member{g, dispatch{state.bounds, state.timed, state.transactions}})
+      groups
+          .emplace(g.name(), member{g, dispatch{state.bounds, state.timed, state.transactions,
+                                                state.compaction.horizon}})
           .first->second;
   if (begun) // a new or dormant group has no attempts to take over
     added.leading.begin(g, gathered, applied_at, spread{0.5});
@@ -139,6 +141,10 @@ result<void> deliveries::join(const std::string& group, consumer_id who, std::st
 void deliveries::set_credit(consumer_id who, std::uint32_t messages, std::uint64_t bytes) {
   if (auto* const member = impl_->of(who))
     member->leading.set_credit(who, messages, bytes);
+}
+
+void deliveries::set_gate(std::string_view group, gate_state now) {
+  impl_->find(group)->leading.set_gate(now);
 }
 
 void deliveries::set_taking(consumer_id who, taking now) {
@@ -289,9 +295,10 @@ bool deliveries::is_closing() const { return impl_->is_closing; }
 
 bool deliveries::may_propose() const { return impl_->seeks_appended == 0; }
 
-std::size_t deliveries::examine(const moment& now, const filter_lookup& look, std::size_t most) {
+std::size_t deliveries::examine(const moment& now, const filter_lookup& look, std::size_t most,
+                                const gap_lookup& gap_end) {
   impl_->latest = std::max(impl_->latest, now.wall);
-  const dispatch::examination with{impl_->state.next, impl_->state.addressed, look};
+  const dispatch::examination with{impl_->state.next, impl_->state.addressed, look, gap_end};
   std::size_t examined = 0;
   auto at = impl_->groups.upper_bound(impl_->last_examined);
   for (std::size_t served = 0; served < impl_->groups.size() && examined < most; ++served, ++at) {

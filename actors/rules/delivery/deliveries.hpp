@@ -123,7 +123,10 @@ public:
   /// with a filter delivers only what was examined, and the next `propose` settles what does not
   /// match. Nothing happens before the first `propose`. Messages that are not found go to `wanted`.
   /// @returns how many it has examined; `most`: call again in the next turn
-  std::size_t examine(const moment& now, const filter_lookup& look, std::size_t most);
+  std::size_t examine(const moment& now, const filter_lookup& look, std::size_t most,
+                      const gap_lookup& gap_end = std::identity{});
+  /// Only an ordered group heeds it. @pre the group exists
+  void set_gate(std::string_view group, gate_state now);
   /// After `examine`: in each group with priorities, looks up at most `most` ready messages. Those
   /// that are not found go to `wanted`. @returns whether to call again in the next turn
   [[nodiscard]] bool rank(const moment& now, const priority_lookup& look, std::size_t most);

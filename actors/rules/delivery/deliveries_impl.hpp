@@ -27,7 +27,8 @@ struct deliveries::impl final : groups_listener {
   const groups_state::content& state;
   /// A member never moves. A dormant group has none: see `is_dormant`.
   std::map<std::string, member, std::less<>> groups;
-  const dispatch of_dormant{state.bounds, state.timed, state.transactions};
+  const dispatch of_dormant{state.bounds, state.timed, state.transactions,
+                            state.compaction.horizon};
   bool begun = false;
   bool is_closing = false;
   gathering gathered;

@@ -78,6 +78,12 @@ using message_lookup = std::function<std::optional<message_facts>(message_offset
 using filter_lookup = std::function<std::optional<filter_verdict>(
     const std::string& group, const std::string& filter, message_offset)>;
 
+/// The end of the offsets from this one on that compaction has removed; the offset itself if its
+/// message is there. None: its piece is not in memory yet.
+using gap_lookup = std::function<std::optional<message_offset>(message_offset)>;
+/// Whether an ordered group may get the messages of an added partition.
+enum class gate_state : std::uint8_t { open, closed, unknown };
+
 /// A message's priority. None: the message is not in memory yet.
 using priority_lookup = std::function<std::optional<std::uint32_t>(message_offset)>;
 

@@ -165,6 +165,21 @@ found fails(const group_facts& f) {
                  most.messages, most.first,      g.oldest};
 }
 
+found behind_gate(const group_facts& f) {
+  if (!f.gate_partition || f.state.ready == 0)
+    return std::nullopt;
+  const auto first = f.gate_message ? message_id(f.topic, *f.gate_partition, *f.gate_message) : "";
+  return finding{cause::behind_key,
+                 waits(f.state.ready) + " for " + partition_text(f.topic, *f.gate_partition) +
+                     ", which had their keys before the topic grew" +
+                     (f.gate_message ? "; the first unsettled one there is " + first + "."
+                                     : ". It has no leader, or the grace period still lasts."),
+                 f.gate_message ? command("trace", first) : command("topic describe", f.topic),
+                 f.state.ready,
+                 f.first,
+                 f.state.oldest};
+}
+
 found behind_key(const group_facts& f) {
   const auto& g = f.state;
   if (g.behind == 0 || g.behind < g.ready || !f.first)
@@ -303,8 +318,8 @@ std::string shape_of(const std::string& reason) {
 } // namespace
 
 finding diagnose(const group_facts& of) {
-  for (const auto look : {no_replicas, by_offsets, no_consumer, consumers_hold, fails, behind_key,
-                          waits_for_time, held_back, slow})
+  for (const auto look : {no_replicas, by_offsets, no_consumer, behind_gate, consumers_hold, fails,
+                          behind_key, waits_for_time, held_back, slow})
     if (auto what = look(of))
       return *std::move(what);
   return nothing(of);

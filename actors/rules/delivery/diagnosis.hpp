@@ -37,6 +37,8 @@ struct group_facts {
   std::vector<std::string> passed{}; ///< exceeded limits that hold the group back
   std::optional<pace_watch::pace> pace{};
   std::optional<message_offset> fetch_stops_at{}; ///< a delayed or undecided message
+  std::optional<std::uint32_t> gate_partition{};  ///< as in `closed_gate`, like the next
+  std::optional<message_offset> gate_message{};
 };
 
 /// The result of a diagnosis, in words for people.

@@ -52,10 +52,11 @@ private:
 /// With priorities, `ranked_` and `ranked_retries_` are two more places.
 class dispatch {
 public:
-  /// `timed`: the partition's messages that came with times. They and `transactions` outlive this.
+  /// `timed`: the partition's messages that came with times. All but `limits` outlive this.
   dispatch(const delivery_limits& limits, const timed_messages& timed,
-           const transaction_table& transactions)
-      : limits_{limits}, timed_{&timed}, transactions_{&transactions}, keys_{limits.keys_max} {}
+           const transaction_table& transactions, const message_offset& horizon)
+      : limits_{limits}, timed_{&timed},
+        transactions_{&transactions}, horizon_{&horizon}, keys_{limits.keys_max} {}
 
   /// Takes over from `g`: what an earlier leader had out counts as failed.
   void begin(const group& g, gathering& out, const moment& now, spread random);
@@ -133,6 +134,7 @@ public:
     message_offset next;
     std::span<const addressed_range> addressed; ///< redriven messages pass every filter
     const filter_lookup& look;
+    const gap_lookup& gap_end;
   };
   /// As `deliveries::examine`.
   std::size_t examine(const group& g, gathering& out, const examination& with, std::size_t most,
@@ -153,6 +155,7 @@ public:
   /// While a purge of this leader is on its way to the disk; `resume` when one is applied.
   void pause() noexcept { ++pauses_; }
   void resume() noexcept { pauses_ -= pauses_ > 0 ? 1 : 0; }
+  void set_gate(gate_state now) noexcept { gate_ = now; }
   /// Begins the next attempt of what is due, as far as consumers have room; and gives up on what
   /// has failed more often than a changed policy allows.
   void prepare(const group& g, gathering& out, const moment& now);
@@ -318,8 +321,9 @@ private:
 
   // The filter and prepared messages (dispatch_filter.cpp).
   [[nodiscard]] const offset_set& undecided() const { return transactions_->undecided_offsets(); }
+  [[nodiscard]] message_offset verdicts_end() const;
   [[nodiscard]] bool needs_verdict(message_offset offset) const {
-    return !filter_.empty() && (offset >= listed_end_ || unexamined_.contains(offset));
+    return offset < verdicts_end() && (offset >= listed_end_ || unexamined_.contains(offset));
   }
   [[nodiscard]] bool stops_for_filter(const group& g, message_offset offset);
   void restart_filter(const group& g, message_offset next);
@@ -329,6 +333,7 @@ private:
   message_offset examine_range(const group& g, gathering& out, const examination& with,
                                offset_range range, std::set<message_offset>& wanted);
   void reject(offset_range range);
+  bool pass_gap(const group& g, gathering& out, const examination& with, message_offset first);
   void forget_verdicts(offset_range range);
   [[nodiscard]] message_offset first_open(const group& g, message_offset from) const;
 
@@ -399,6 +404,9 @@ private:
   delivery_limits limits_;
   const timed_messages* timed_;
   const transaction_table* transactions_;
+  const message_offset* horizon_; ///< of compaction: earlier offsets may have no message
+  bool has_leases_ = true;
+  gate_state gate_ = gate_state::open;
   bool begun_ = false;
   std::size_t pauses_ = 0; ///< of them: nothing goes out
   bool recheck_ = false;   ///< the policy changed: some may have failed too often by now

@@ -93,6 +93,8 @@ void dispatch::set_taking(consumer_id who, taking now) {
 bool dispatch::may_get_soon(consumer_id who) const {
   if (!begun_ || pauses_ > 0 || consumers_.at(who).reserved > 0)
     return true;
+  if (gate_ != gate_state::open)
+    return gate_ == gate_state::unknown;
   if (is_passive(who))
     return false;
   if (lacks_message_ || awaits_verdict_ || awaits_earlier_ || awaited_.contains(who))

@@ -4,6 +4,7 @@
 // Examination does not move a message that matches. It only takes it out of `unexamined_`, at whose
 // members deliveries and burials stop. Undecided messages are examined after their commit, or one
 // that is rolled back could become a dead letter.
+// Offsets below compaction's horizon are examined even without a filter, to settle the gaps.
 #include "actors/rules/delivery/dispatch.hpp"
 
 #include <algorithm>
@@ -14,19 +15,27 @@ namespace waybill {
 
 void dispatch::policy_changed(const group& g, message_offset next) {
   recheck_ = true;
-  if (begun_ && filter_ != g.policy().filter)
+  if (begun_ &&
+      (filter_ != g.policy().filter || has_leases_ != (g.policy().kind == group_kind::leases)))
     restart_filter(g, next);
   if (begun_ && priorities_ != g.policy().priorities)
     restart_ranking(g);
 }
 
+message_offset dispatch::verdicts_end() const {
+  if (!filter_.empty())
+    return {UINT64_MAX};
+  return has_leases_ ? *horizon_ : message_offset{};
+}
+
 /// Messages that are out or rejected keep their verdict.
 void dispatch::restart_filter(const group& g, message_offset next) {
   filter_ = g.policy().filter;
+  has_leases_ = g.policy().kind == group_kind::leases;
   unexamined_ = {};
   ahead_ = {};
   listed_end_ = {};
-  is_filter_due_ = !filter_.empty();
+  is_filter_due_ = g.floor() < verdicts_end();
   list_arrivals(g, next);
   if (unexamined_.empty())
     return;
@@ -36,7 +45,7 @@ void dispatch::restart_filter(const group& g, message_offset next) {
 }
 
 void dispatch::list_arrivals(const group& g, message_offset next) {
-  if (filter_.empty())
+  if (verdicts_end() == message_offset{})
     return;
   for (const auto& range : g.settled().outside({std::exchange(listed_end_, next), next}))
     list_unexamined(range);
@@ -44,9 +53,9 @@ void dispatch::list_arrivals(const group& g, message_offset next) {
 
 /// @pre the messages are not settled
 void dispatch::list_unexamined(offset_range range) {
-  if (filter_.empty())
+  if (verdicts_end() == message_offset{})
     return;
-  range.end = std::min(range.end, listed_end_);
+  range.end = std::min({range.end, listed_end_, verdicts_end()});
   for (const auto& decided : undecided().outside(range))
     unexamined_.add(decided);
 }
@@ -69,7 +78,7 @@ std::uint64_t dispatch::unexamined_count(message_offset next) const {
 std::size_t dispatch::examine(const group& g, gathering& out, const examination& with,
                               std::size_t most, std::set<message_offset>& wanted) {
   is_filter_due_ = is_filter_stalled_ = false;
-  if (filter_.empty() || pauses_ > 0 || is_switching(g))
+  if (verdicts_end() == message_offset{} || pauses_ > 0 || is_switching(g))
     return 0;
   list_arrivals(g, with.next);
   ahead_.remove({message_offset{}, cursor_});
@@ -87,8 +96,16 @@ std::size_t dispatch::examine(const group& g, gathering& out, const examination&
       const auto first = unexamined_.first();
       if (ahead_.count() >= ahead_max && first >= ahead_.end())
         break;
+      // After a seek back `ahead_` bounds nothing, and each gap would become a settled range.
+      if (first < *horizon_ && !is_limited && !awaits_verdict_ && priorities_ == 0 &&
+          g.settled_ranges() + rejected_.range_count() > limits_.filter_ahead_max)
+        break;
       range = {first, std::min(unexamined_.first_outside(first),
                                message_offset{first.value + (most - examined)})};
+    }
+    if (range.first < *horizon_ && pass_gap(g, out, with, range.first)) {
+      ++examined;
+      continue;
     }
     const auto end = examine_range(g, out, with, range, wanted);
     examined += end.value - range.first.value;
@@ -100,6 +117,22 @@ std::size_t dispatch::examine(const group& g, gathering& out, const examination&
       ahead_.add(just(last));
   }
   return examined;
+}
+
+/// Settles the offsets from `first` on that have no message. @returns false: none is known
+bool dispatch::pass_gap(const group& g, gathering& out, const examination& with,
+                        message_offset first) {
+  const offset_range gap{
+      first, std::min(with.gap_end(first).value_or(first), unexamined_.first_outside(first))};
+  if (gap.first == gap.end)
+    return false;
+  for (auto* const place : {&unexamined_, &come_, &returned_, &expired_, &overflowed_})
+    place->remove(gap);
+  ranked_.remove(gap);
+  rejected_.add(gap);
+  settling_.add(gap);
+  out.pass_compacted(g.name(), gap);
+  return true;
 }
 
 /// Burials do not wait for a filter that has stopped far before them. Empty: there is none.
@@ -123,8 +156,15 @@ message_offset dispatch::examine_range(const group& g, gathering& out, const exa
         with.addressed, offset, {}, [](const addressed_range& each) { return each.offsets.end; });
     const bool is_redriven = redrive != with.addressed.end() && redrive->offsets.first <= offset;
     const bool was_delivered = g.attempts().contains(offset) || in_transaction_.contains(offset);
-    verdict =
-        is_redriven || was_delivered ? filter_verdict{} : with.look(g.name(), filter_, offset);
+    const auto stored = offset < *horizon_ ? with.gap_end(offset) : offset;
+    if (stored > offset)
+      range.end = offset; // `pass_gap` goes on
+    if (stored != offset)
+      verdict.reset();
+    else if (is_redriven || was_delivered || filter_.empty())
+      verdict = filter_verdict{};
+    else
+      verdict = with.look(g.name(), filter_, offset);
     if (!verdict || verdict->outcome != filter_outcome::filtered)
       break;
   }

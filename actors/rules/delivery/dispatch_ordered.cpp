@@ -231,7 +231,7 @@ void dispatch::deliver_in_order(const group& g, message_offset next, const momen
     }
   }
   const auto limit = fresh_limit(g, next);
-  while (room > 0 && !open_.empty()) {
+  while (room > 0 && !open_.empty() && gate_ == gate_state::open) {
     const auto offset = next_in_order(g, limit);
     if (!offset || stops_for_filter(g, *offset))
       return;

@@ -33,6 +33,10 @@ proposal_number gathering::ack(std::string_view group, offset_range range) {
   return last();
 }
 
+void gathering::pass_compacted(std::string_view group, offset_range range) {
+  room_for(group, range_bytes).compacted.push_back(range);
+}
+
 proposal_number gathering::filter(std::string_view group, offset_range range) {
   auto& ranges = room_for(group, range_bytes).filtered;
   if (!ranges.empty() && ranges.back().end == range.first)
@@ -85,7 +89,8 @@ std::optional<proposal> gathering::next() {
                                  .started = std::move(what.started),
                                  .failed = std::move(what.failed),
                                  .dead = std::move(what.dead),
-                                 .filtered = std::move(what.filtered)});
+                                 .filtered = std::move(what.filtered),
+                                 .compacted = std::move(what.compacted)});
   }
   records_.pop_front();
   ++first_.value;

@@ -23,9 +23,11 @@ void forget_below(Changes& changes, message_offset target) {
   std::erase_if(changes.started, is_over);
   std::erase_if(changes.failed, is_over);
   std::erase_if(changes.dead, is_over);
-  for (auto& range : changes.filtered)
-    range.first = std::max(range.first, target);
-  std::erase_if(changes.filtered, [](const auto& range) { return range.first >= range.end; });
+  for (auto* const ranges : {&changes.filtered, &changes.compacted}) {
+    for (auto& range : *ranges)
+      range.first = std::max(range.first, target);
+    std::erase_if(*ranges, [](const auto& range) { return range.first >= range.end; });
+  }
 }
 
 /// Each change returns the number of the proposal that will contain it. `next` gives out the
@@ -34,6 +36,7 @@ class gathering {
 public:
   proposal_number ack(std::string_view group, offset_range range);
   proposal_number filter(std::string_view group, offset_range range);
+  void pass_compacted(std::string_view group, offset_range range);
   proposal_number start(std::string_view group, const attempt_started& what);
   proposal_number fail(std::string_view group, attempt_failed what);
   /// @param message_bytes the bytes that the letter's message will add to the record
@@ -52,7 +55,7 @@ private:
     std::vector<attempt_started> started;
     std::vector<attempt_failed> failed;
     std::vector<dead_letter> dead;
-    std::vector<offset_range> filtered;
+    std::vector<offset_range> filtered, compacted;
   };
   struct record {
     std::map<std::string, changes, std::less<>> groups;

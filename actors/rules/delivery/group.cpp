@@ -305,6 +305,8 @@ std::uint64_t group::digest(bool has_sums) const {
   if (counts_.filtered.count + counts_.rolled_back.count > 0)
     numbers.insert(numbers.end(), {counts_.filtered.count, counts_.filtered.sum,
                                    counts_.rolled_back.count, counts_.rolled_back.sum});
+  if (counts_.compacted.count > 0)
+    numbers.insert(numbers.end(), {counts_.compacted.count, counts_.compacted.sum});
   if (counts_.overflowed > 0)
     numbers.push_back(counts_.overflowed);
   if (position_.offset)

@@ -24,7 +24,7 @@ enum class effect : std::uint8_t { none, changed };
 /// - `settled` holds every offset below the start.
 /// - `attempts` names only unsettled messages.
 /// - arrived + reopened = acked + for_others + dead + skipped + dropped_unread + filtered +
-///   rolled_back + unsettled. Redriven and purged letters are part of `dead`.
+///   rolled_back + compacted + unsettled. Redriven and purged letters are part of `dead`.
 /// - A dead letter that a transfer locks is held, and no other transfer locks it.
 /// - Messages that a seek skipped and that may come back are settled.
 class group {
@@ -49,6 +49,8 @@ public:
   std::uint64_t ack(offset_range range);
   /// Settles undecided messages. If a seek had skipped them, none brings them back.
   void roll_back(offset_range range);
+  /// Settles offsets whose messages compaction has removed.
+  void pass_compacted(offset_range range) { counts_.compacted += settle(range); }
   effect start(const attempt_started& what);
   effect fail(const attempt_failed& what);
   effect bury(const dead_letter& what);

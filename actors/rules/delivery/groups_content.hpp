@@ -46,6 +46,7 @@ struct groups_state::content {
   trash_list trash;
   offset_set unclaimed, unkept; ///< as in `partition_snapshot`
   message_offset dropped_below;
+  compaction_state compaction;
   /// The messages of `timed` that every group has settled. Their times matter only if they return.
   offset_set dormant;
   std::uint64_t revivals = 0;   ///< rises when such a message is needed again; not replicated

@@ -27,6 +27,7 @@ groups_state::groups_state(const delivery_limits& limits, const partition_snapsh
   content_->unclaimed = offset_set{from.unclaimed};
   content_->unkept = offset_set{from.unkept};
   content_->dropped_below = from.dropped_below;
+  content_->compaction = from.compaction;
   for (const auto& [offset, times] : content_->timed)
     if (content_->is_settled_by_each_group(just(offset)))
       content_->dormant.add(just(offset));
@@ -361,6 +362,11 @@ std::vector<message_offset> groups_state::content::apply(const group_changes& ch
       continue;
     settled(range);
   }
+  for (const auto& range : changes.compacted) {
+    g->pass_compacted(range);
+    unclaimed.remove(range);
+    settled(range);
+  }
   for (const auto& each : changes.started) {
     if (each.offset >= next)
       continue;
@@ -471,6 +477,7 @@ void groups_state::snapshot(partition_snapshot& into) const {
   into.trash = content_->trash.snapshot();
   into.unclaimed = content_->unclaimed.ranges();
   into.unkept = content_->unkept.ranges();
+  into.compaction = content_->compaction;
 }
 
 } // namespace waybill

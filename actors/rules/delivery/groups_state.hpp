@@ -21,6 +21,7 @@ class expiry_runs;
 class group;
 class transaction_table;
 class trash_list;
+struct piece_header;
 
 /// Hears what committed entries change, right after each change. A follower has no listener.
 class groups_listener {
@@ -92,10 +93,14 @@ public:
   void apply(const retention_record& r, groups_listener* listener);
   /// @param at the index of the record's entry @returns the dead letters that leave
   std::vector<message_offset> apply(const transfer_record& r, log_index at);
+  /// @returns false: the piece is void, because its range is needed or has changed
+  bool apply_piece(const piece_header& header, const entry& e);
+  /// Forgets the pieces before the first message that is needed. Follows each change of groups.
+  void release_pieces();
 
   // ---- The partition
   /// Fills groups, addressed, settled_by_all, timed, expiries, kept_from, is_closed,
-  /// transactions, trash, unclaimed and unkept.
+  /// transactions, trash, unclaimed, unkept and compaction.
   void snapshot(partition_snapshot& into) const;
   /// Of each group, by name: see `group::digest`.
   [[nodiscard]] std::vector<books_mark::part> digests(bool has_sums) const;
@@ -103,6 +108,7 @@ public:
   /// settled. Without a group these are all but `settled_by_all`.
   [[nodiscard]] std::vector<offset_range> needed() const;
   [[nodiscard]] const trash_list& trash() const;
+  [[nodiscard]] const compaction_state& compaction() const;
   /// Earlier messages of the trash can return only under new offsets.
   [[nodiscard]] message_offset reopenable_from() const;
   /// How many messages before `end` every group has passed over, and a later group will get.

@@ -24,6 +24,7 @@ struct committed_producer {
   naming named = naming::untold;
   std::string user{}; ///< the name's owner; empty: none
   std::uint64_t since = 0;
+  std::uint32_t partitions = 0;
 };
 
 /// The order in which producers are forgotten, regardless of their last use.
@@ -212,7 +213,7 @@ producers::producers(const producer_limits& limits, const partition_snapshot& fr
         each.producer,
         committed_producer{each.opened, each.instance, each.last_used, each.last,
                            std::deque<remembered_batch>(each.batches.begin(), each.batches.end()),
-                           each.named, each.user, each.since});
+                           each.named, each.user, each.since, each.partitions});
     WAYBILL_ASSERT(is_new);
     impl_->order_of(place->first, each.named).emplace(each.last_used, place->first);
     impl_->highest = std::max(impl_->highest, each.opened.value);
@@ -236,11 +237,13 @@ void producers::apply(const batch_claim& claim, const log_position& entry, messa
   impl_->forget_but(claim.producer, stamped);
 }
 
-void producers::apply(const producer_record& r, wall_time stamped) {
+void producers::apply(const producer_record& r, wall_time stamped, std::uint32_t partitions) {
   impl_->settle_pending(r);
   impl_->highest = std::max(impl_->highest, r.opened.value);
   const bool is_known = impl_->find(r.producer) != nullptr;
   auto& producer = impl_->touch(r.producer, stamped, r.named);
+  if (!is_known)
+    producer.partitions = partitions;
   // An opening's number comes again only after a restore, and then with another stamp.
   if (!is_known)
     producer.since = hash_of(std::to_string(r.opened.value) + " " + std::to_string(r.instance) +
@@ -268,7 +271,8 @@ void producers::snapshot(partition_snapshot& into) const {
                               {each.batches.begin(), each.batches.end()},
                               each.named,
                               each.user,
-                              each.since});
+                              each.since,
+                              each.partitions});
 }
 
 // ---- The leader ---------------------------------------------------------------------------------
@@ -410,6 +414,11 @@ batch_number producers::last_number(std::string_view producer) const {
 std::uint64_t producers::known_since(std::string_view producer) const {
   const auto* const known = impl_->find(producer);
   return known ? known->since : 0;
+}
+
+std::uint32_t producers::first_count(std::string_view producer) const {
+  const auto* const known = impl_->find(producer);
+  return known != nullptr ? known->partitions : 0;
 }
 
 last_batch producers::last(std::string_view producer) const {

@@ -80,7 +80,7 @@ public:
   /// Applies a committed opening. Beyond `producers_max`, forgets the longest unused producer of
   /// the least valuable kind. Also forgets every producer older than `age_max` by the entries'
   /// stamps.
-  void apply(const producer_record& r, wall_time stamped);
+  void apply(const producer_record& r, wall_time stamped, std::uint32_t partitions = 0);
   void snapshot(partition_snapshot& into) const;
 
   // ---- The leader -------------------------------------------------------------------------------
@@ -111,6 +111,8 @@ public:
   /// Stands for the entry from which on the partition has known the name without a gap. It is
   /// another number after the name was forgotten. 0: the name is not known, or is older than this.
   [[nodiscard]] std::uint64_t known_since(std::string_view producer) const;
+  /// The `growth_state::count` at the name's first opening.
+  [[nodiscard]] std::uint32_t first_count(std::string_view producer) const;
   /// The number of remembered producers, and of those that a client may open again. Something is
   /// lost only when the latter are too many.
   [[nodiscard]] std::size_t count() const;

@@ -1,12 +1,12 @@
 // Names the producers of transfers, and sorts the target's errors by what they prove.
 #include "actors/rules/delivery/transfers.hpp"
 
+#include "storage/model/pieces.hpp"
+
 #include <algorithm>
 
 namespace waybill {
 namespace {
-
-constexpr std::string_view producer_prefix = "waybill.redrive.";
 
 std::string hex(std::uint64_t value) {
   constexpr std::string_view digits = "0123456789abcdef";
@@ -19,7 +19,7 @@ std::string hex(std::uint64_t value) {
 } // namespace
 
 std::string transfer_producer(const partition_id& source) {
-  return std::string{producer_prefix} + hex(source.topic.value) + "." +
+  return std::string{transfer_producer_prefix} + hex(source.topic.value) + "." +
          std::to_string(source.number);
 }
 
@@ -27,7 +27,9 @@ std::string target_name(const transfer_state& t) {
   return t.topic + "/" + std::to_string(t.target.number);
 }
 
-bool is_transfer_producer(std::string_view name) { return name.starts_with(producer_prefix); }
+bool is_transfer_producer(std::string_view name) {
+  return name.starts_with(transfer_producer_prefix);
+}
 
 std::uint32_t transfer_partition(std::string_view key, std::uint32_t source,
                                  std::uint32_t partitions, key_partitioner by) {

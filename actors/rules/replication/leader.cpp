@@ -348,6 +348,10 @@ std::optional<failure> leader::refusal() const {
   case phase::recovering:
     return failure{ec::partition_offline, subject() + " is recovering; repeat"};
   case phase::leading:
+    if (const auto parent = awaited_parent())
+      return failure{ec::partition_offline, subject() + " is new, and waits for " +
+                                                partition_text(terms_.topic, parent->number) +
+                                                "; try again"};
     return std::nullopt;
   case phase::stopping:
     return failure{ec::stopping, "the node of " + subject() +

@@ -112,6 +112,11 @@ public:
   [[nodiscard]] bool is_serving() const noexcept { return is_leading() || is_stopping(); }
   [[nodiscard]] bool is_handing_over() const noexcept { return succession_.is_handing_over(); }
   [[nodiscard]] bool has_ended() const noexcept { return phase_ == phase::ended; }
+  /// Set while this is an added partition that is not born yet. @pre `has_begun`
+  [[nodiscard]] std::optional<partition_parent> awaited_parent() const {
+    return state().growth().parent ? std::nullopt
+                                   : parent_of(terms_.layout.counts, terms_.partition.number);
+  }
   /// Why no new call is taken; none: the leader leads.
   [[nodiscard]] std::optional<failure> refusal() const;
 

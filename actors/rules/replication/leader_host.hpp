@@ -103,6 +103,7 @@ struct leader_terms {
   milliseconds broadcast_grace{};
   restored_directory restored{};
   bool writes_markers = false; ///< the end of a Kafka producer's part takes an offset
+  topic_layout layout{};
 };
 
 } // namespace waybill

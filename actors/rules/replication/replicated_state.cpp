@@ -1,11 +1,13 @@
 // How each kind of entry changes the replicated state.
 #include "actors/rules/replication/replicated_state.hpp"
 
+#include "actors/rules/delivery/groups_compaction.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
+#include "storage/model/pieces.hpp"
 #include "storage/model/records_codec.hpp"
 #include "storage/model/transaction_entries.hpp"
 
@@ -78,7 +80,7 @@ void estimate_pinned(trash_snapshot& trash, const offset_ranges& pinned, const r
 } // namespace
 
 std::uint64_t held_by(const checkpoint& of) {
-  std::uint64_t held = 0;
+  auto held = carried_by(of.state.compaction.pieces).count;
   for (const auto& range : of.needed)
     held += range.end.value - range.first.value;
   for (const auto& group : of.state.groups)
@@ -90,9 +92,9 @@ replicated_state::replicated_state(const limits& bounds, const partition_snapsho
                                    milliseconds now)
     : bounds_{bounds.partitions}, groups_{bounds.delivery, from}, senders_{bounds.producers, from},
       requests_{bounds.producers, from}, sequences_{bounds.producers, from}, keeper_{from},
-      at_{from.at}, next_offset_{from.next_offset}, dropped_below_{from.dropped_below},
-      last_stamp_{from.last_stamp}, confirmed_{from.confirmed}, has_sums_{from.has_sums},
-      epochs_{from.epochs}, checkpointed_at_{now} {}
+      growth_{from.growth}, at_{from.at}, next_offset_{from.next_offset},
+      dropped_below_{from.dropped_below}, last_stamp_{from.last_stamp}, confirmed_{from.confirmed},
+      has_sums_{from.has_sums}, epochs_{from.epochs}, checkpointed_at_{now} {}
 
 /// What an epoch wrote is named by epoch and index alone, also when its hash was dropped.
 void replicated_state::note_epoch(const entry& e) {
@@ -122,6 +124,13 @@ std::optional<books_mark> replicated_state::mark_before(const entry& e) const {
                    counts.rolled_back.sum, counts.expired.count, counts.expired.sum});
   if (const auto trash = groups_.trash().digest(); trash != 0)
     mark.parts.front().digest = digest_of({mark.parts.front().digest, trash});
+  if (const auto& compacted = groups_.compaction(); compacted.covered.count > 0)
+    mark.parts.front().digest =
+        digest_of({mark.parts.front().digest, compacted.covered.sum, compacted.pieces.size(),
+                   compacted.removed.superseded.sum, compacted.removed.tombstones.sum,
+                   compacted.removed.invisible.sum, compacted.released.sum});
+  for (const auto& each : growth_.splits)
+    mark.parts.front().digest = digest_of({mark.parts.front().digest, each.count, each.end.value});
   const auto groups = groups_.digests(has_sums_);
   mark.parts.insert(mark.parts.end(), groups.begin(), groups.end());
   return mark;
@@ -163,9 +172,20 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   case entry_kind::transfer:
     apply_transfer(e, result);
     break;
+  case entry_kind::growth:
+    apply_growth(e);
+    break;
+  case entry_kind::piece:
+    result.has_compacted = groups_.apply_piece(must(decode_piece_header(e.body.view())), e);
+    break;
   case entry_kind::history:
     break; // for people alone
   }
+  if (e.message_count == 0)
+    groups_.release_pieces();
+  for (auto& each : growth_.splits)
+    if (e.stamped < each.grace_until)
+      each.end = offsets_of(e).end;
   at_ = position_of(e);
   next_offset_ = offsets_of(e).end;
   last_stamp_ = e.stamped;
@@ -248,7 +268,18 @@ void replicated_state::apply_opening(const entry& e) {
   else if (record.producer == kafka_producer)
     sequences_.keep_newest(record.instance);
   else
-    senders_.apply(record, e.stamped);
+    senders_.apply(record, e.stamped, growth_.count());
+}
+
+void replicated_state::apply_growth(const entry& e) {
+  auto record = must(decode_growth_record(e.body.view()));
+  if (record.parent)
+    growth_.parent = record.parent;
+  if (record.counts.empty() || record.counts.back() <= growth_.count())
+    return;
+  growth_.counts = std::move(record.counts);
+  if (!record.parent)
+    growth_.splits.push_back({growth_.count(), e.first_offset, e.stamped + record.grace});
 }
 
 std::uint64_t replicated_state::producer_bytes() const {
@@ -307,7 +338,7 @@ void replicated_state::apply_group(const entry& e, groups_listener* listener, ap
         into.letters.emplace_back(letter_restored(e.partition, record.group, offset));
   if (record.action == group_action::release &&
       (record.exit == trash_exit::evicted || record.exit == trash_exit::emptied))
-    bytes_since_checkpoint_ += bounds_.checkpoint_bytes; // only a checkpoint frees the space
+    hurry_checkpoint();
 }
 
 void replicated_state::apply_redrive(const entry& e, applied_entry& into) {
@@ -337,6 +368,7 @@ partition_snapshot replicated_state::snapshot() const {
   state.confirmed = confirmed_;
   state.has_sums = has_sums_;
   state.epochs = epochs_;
+  state.growth = growth_;
   groups_.snapshot(state);
   senders_.snapshot(state);
   requests_.snapshot(state);
@@ -373,7 +405,7 @@ checkpoint replicated_state::make_checkpoint(milliseconds now) {
   keeper_.trim(needed.empty() ? next_offset_ : needed.front().first);
   checkpointed_at_ = now;
   bytes_since_checkpoint_ = 0;
-  checkpoint made{snapshot(), std::move(needed)};
+  checkpoint made{snapshot(), without(needed, offsets_in_pieces(groups_.compaction()))};
   estimate_pinned(made.state.trash, pinned, keeper_);
   return made;
 }

@@ -51,7 +51,8 @@ struct applied_entry {
   /// those that were kept for a first group, and that it starts behind.
   std::uint64_t unread = 0;
   std::uint64_t expired_transactions = 0; ///< undecided messages that retention has rolled back
-  letter_changes pages{}; ///< new pages of rollbacks, which the store takes as dead letters
+  letter_changes pages{};     ///< new pages of rollbacks, which the store takes as dead letters
+  bool has_compacted = false; ///< it is a piece, and not void
 };
 
 /// The messages and dead letters that a replica keeps by this checkpoint.
@@ -84,6 +85,7 @@ public:
 
   /// Read-only: `apply` alone changes the groups.
   [[nodiscard]] const groups_state& groups() const noexcept { return groups_; }
+  [[nodiscard]] const growth_state& growth() const noexcept { return growth_; }
   [[nodiscard]] producers& senders() noexcept { return senders_; }
   [[nodiscard]] request_keys& requests() noexcept { return requests_; }
   [[nodiscard]] sequence_table& sequences() noexcept { return sequences_; }
@@ -106,6 +108,8 @@ public:
   [[nodiscard]] checkpoint make_checkpoint(milliseconds now);
   /// The checkpoint that was made last found no room, so another one is due after the interval.
   void checkpoint_refused() noexcept { ++bytes_since_checkpoint_; }
+  /// Makes a checkpoint due, because only a checkpoint frees space.
+  void hurry_checkpoint() noexcept { bytes_since_checkpoint_ += bounds_.checkpoint_bytes; }
 
 private:
   [[nodiscard]] std::size_t transaction_names() const;
@@ -116,6 +120,7 @@ private:
   void apply_retention(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_decision(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_opening(const entry& e);
+  void apply_growth(const entry& e);
   void apply_delivery(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_group(const entry& e, groups_listener* listener, applied_entry& into);
   void apply_redrive(const entry& e, applied_entry& into);
@@ -127,6 +132,7 @@ private:
   request_keys requests_;
   sequence_table sequences_;
   retention keeper_;
+  growth_state growth_;
   std::optional<timed_waits> waits_; ///< none: nobody has asked yet
   log_position at_;
   message_offset next_offset_, dropped_below_;

@@ -16,6 +16,7 @@ namespace waybill {
 class broadcast_start {
 public:
   explicit broadcast_start(std::size_t partitions) : presences_(partitions) {}
+  void add_partitions(std::size_t count) { presences_.resize(count); }
 
   /// Completes the request to a partition's leader.
   void prepare(std::uint32_t partition, join_request& request, milliseconds now) {

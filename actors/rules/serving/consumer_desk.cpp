@@ -332,6 +332,8 @@ void consumer_desk::examine() {
   if (filters_.examine() && rides_.is_stream(context_.time().steady))
     rides_.wait(context_.time().steady);
   const priority_lookup look = [this](message_offset offset) {
+    if (messages_.gap_end(offset) > offset)
+      return std::optional{0U};
     const auto* const message = messages_.view_of(offset);
     return message ? std::optional{priority_of(*message)} : std::nullopt;
   };

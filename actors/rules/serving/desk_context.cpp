@@ -63,6 +63,22 @@ failure desk_context::too_many_waiting() const {
                                               "partitions.waiting-max allows; try again later"};
 }
 
+failure desk_context::is_splitting() const {
+  return {ec::partition_offline,
+          leader_.subject() + " is recording that its topic has grown; try again"};
+}
+
+/// Only a committed split makes the refusal final: another leader may never see this one.
+std::optional<failure> desk_context::outdated(std::uint32_t count) const {
+  if (count == 0 || count >= appended_count())
+    return std::nullopt;
+  if (count >= leader_.state().growth().count())
+    return is_splitting();
+  return failure{ec::partitions_changed,
+                 "topic \"" + leader_.terms().topic + "\" has grown from " + std::to_string(count) +
+                     " to " + std::to_string(appended_count()) + " partitions; try again"};
+}
+
 std::optional<failure> desk_context::no_transactions() const {
   if (has_version_0_3())
     return std::nullopt;

@@ -36,6 +36,15 @@ public:
   }
   /// For a record that discards now. Without a cause while some node may not know the trash.
   [[nodiscard]] discard_terms discarding(discard_cause cause, const discard_options& options) const;
+  /// As `growth_state::count`, with the splits that are not committed yet.
+  [[nodiscard]] std::uint32_t appended_count() const {
+    return std::max(split_count_, leader_.state().growth().count());
+  }
+  void note_compacted(bool so) { is_compacted_ = so; }
+  [[nodiscard]] bool is_compacted() const {
+    return is_compacted_.value_or(leader_.terms().layout.compaction.has_value());
+  }
+  void note_split(std::uint32_t count) { split_count_ = count; }
   /// 0 .. 1, for jitter.
   [[nodiscard]] double draw() const;
   /// A call has changed something that clients may have to hear of.
@@ -60,6 +69,9 @@ public:
   /// The disk is full, or too much waits for it.
   [[nodiscard]] std::optional<failure> no_room() const;
   [[nodiscard]] failure too_many_waiting() const;
+  [[nodiscard]] failure is_splitting() const;
+  /// The topic has more partitions than the request was routed by. @param count 0: it has none
+  [[nodiscard]] std::optional<failure> outdated(std::uint32_t count) const;
   /// Another node has begun a transaction before this one has heard of the upgrade.
   [[nodiscard]] std::optional<failure> no_transactions() const;
   [[nodiscard]] failure held_by_transaction(const std::string& group) const;
@@ -79,6 +91,8 @@ private:
   node_host& node_;
   std::function<void()> turn_;
   retention_settings retention_;
+  std::uint32_t split_count_ = 0;
+  std::optional<bool> is_compacted_; ///< none: as when the term began
   std::vector<partition_observer*> observers_;
 };
 

@@ -1,6 +1,7 @@
 // Watermarks, gaps, and offsets that are out of range.
 #include "actors/rules/serving/fetch_handler.hpp"
 
+#include "actors/rules/delivery/groups_compaction.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
@@ -69,10 +70,14 @@ void fetch_handler::fetch(const fetch_request& request, const entry_source& read
   const auto bounds = bounds_for(request);
   if (bounds.is_out_of_range || request.from >= bounds.high_watermark || request.bytes_max == 0)
     return answer(bounds);
+  const auto* const listed = piece_with(context_.groups().compaction().pieces, request.from);
+  const auto piece = listed != nullptr ? std::optional{*listed} : std::nullopt;
   read(request.from, request.bytes_max,
-       lead.time().on_answer([this, bounds, answer, ignores_times = request.ignores_times](
+       lead.time().on_answer([this, bounds, piece, answer, ignores_times = request.ignores_times](
                                  const result<entry_list>& found) {
-         auto outcome = found ? with_entries(bounds, **found) : found.error();
+         auto outcome = piece   ? with_piece(bounds, *piece, found)
+                        : found ? with_entries(bounds, **found)
+                                : found.error();
          if (outcome && !ignores_times)
            hide_delayed(*outcome);
          if (outcome)
@@ -83,13 +88,41 @@ void fetch_handler::fetch(const fetch_request& request, const entry_source& read
        }));
 }
 
+result<fetch_result> fetch_handler::with_piece(fetch_result found, const piece_summary& piece,
+                                               const result<entry_list>& read) const {
+  if (!read && read.error().code == ec::not_found) {
+    const auto* const now = piece_with(context_.groups().compaction().pieces, found.next);
+    if (now == nullptr || *now != piece)
+      return found; // it was replaced meanwhile, and the client asks again
+    context_.tell(&partition_observer::missing, found.next);
+    return failure{ec::damaged, "entry " + std::to_string(piece.entry.value) +
+                                    " is missing: audit " + context_.lead().subject() + " at once"};
+  }
+  if (!read)
+    return read.error();
+  found.entries = **read;
+  const auto end = found.entries.empty() ? piece.offsets.end : offsets_of(found.entries.back()).end;
+  const offset_range passed{found.next, std::min(end, found.high_watermark)};
+  // Only the entries tell the gaps, so that encoding each of them need not search all ranges.
+  found.visible = without({passed}, discarded_in(context_.groups(), passed));
+  found.next = passed.end;
+  return found;
+}
+
 result<fetch_result> fetch_handler::with_entries(fetch_result found, const entries& read) const {
   const auto& groups = context_.groups();
   const auto from = found.next;
   offset_ranges gone;
+  // The originals of a piece may be gone, also those of one that has come during the read.
+  const auto pieces = pieces_from(groups.compaction().pieces, from);
+  const auto end = pieces.empty()
+                       ? found.high_watermark
+                       : std::clamp(pieces.front().offsets.first, from, found.high_watermark);
+  if (end == from)
+    return found;
   for (const auto& e : read) {
-    offset_range range{std::clamp(e.first_offset, found.next, found.high_watermark),
-                       std::clamp(offsets_of(e).end, found.next, found.high_watermark)};
+    offset_range range{std::clamp(e.first_offset, found.next, end),
+                       std::clamp(offsets_of(e).end, found.next, end)};
     add_behind(gone, {found.next, range.first});
     found.next = range.end;
     if (e.kind == entry_kind::prepared) // earlier ones may have been rolled back
@@ -108,8 +141,8 @@ result<fetch_result> fetch_handler::with_entries(fetch_result found, const entri
     found.visible = without(found.visible, *unloaded);
   }
   if (read.empty()) {
-    gone.push_back({from, found.high_watermark});
-    found.next = found.high_watermark;
+    gone.push_back({from, end});
+    found.next = end;
   }
   if (const auto discarded = discarded_in(groups, {from, found.next}); !discarded.empty())
     found.visible = without(found.visible, discarded);
@@ -164,7 +197,8 @@ found_offset fetch_handler::usage() const {
   constexpr std::uint64_t sequence_modulus = 1U << 31U;
   auto& state = context_.lead().state();
   found_offset found{.offset = state.next_offset(),
-                     .bytes = state.keeper().bytes_from(log_start_of(state.groups()))};
+                     .bytes = stored_bytes_from(state.groups().compaction(), state.keeper(),
+                                                log_start_of(state.groups()))};
   for (const auto& [id, each] : state.sequences().all()) {
     const auto& last = each.batches.back();
     const auto sequence = (last.number.value + last.message_count - 1) % sequence_modulus;

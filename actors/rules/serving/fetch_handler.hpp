@@ -7,7 +7,8 @@
 namespace waybill {
 
 /// Answers consecutive entries of about so many bytes, from the first message at or after the
-/// offset that has not been dropped. It may answer at once.
+/// offset that has not been dropped. If a piece has the offset, they are `entries_from` that piece
+/// alone. It may answer at once.
 using entry_source = std::function<void(message_offset, std::uint64_t, host_answer<entry_list>)>;
 using time_searcher = std::function<void(time_search, answer_to<found_offset>)>;
 
@@ -46,6 +47,8 @@ private:
   [[nodiscard]] message_offset high_watermark_from(message_offset from);
   [[nodiscard]] fetch_result bounds_for(const fetch_request& request);
   [[nodiscard]] result<fetch_result> with_entries(fetch_result found, const entries& read) const;
+  [[nodiscard]] result<fetch_result> with_piece(fetch_result found, const piece_summary& piece,
+                                                const result<entry_list>& read) const;
   [[nodiscard]] found_offset usage() const;
   void hide_delayed(fetch_result& found) const;
   void wake_all();

@@ -123,6 +123,7 @@ void group_desk::ensure(const join_request& request, answer_to<bool> answer) {
   policy_update change;
   change.filter = request.filter;
   change.expires = request.expires;
+  change.routed_by = request.routed_by;
   change.keep_filter = true;
   auto& lead = context_.lead();
   const bool is_missing = pending == changes_.end() && !context_.groups().has_group(request.group);
@@ -158,6 +159,8 @@ void group_desk::create_or_update(const std::string& group, const policy_update&
     return answer(record.error());
   if (record->policy == context_.groups().policy_of(group))
     return answer(false);
+  if (const auto why = context_.outdated(change.routed_by)) // the children would lack the change
+    return answer(*why);
   const bool creates = record->action == group_action::create;
   if (creates)
     if (const auto loaded = context_.lead().rollbacks().load_from(record->start); !loaded)

@@ -9,7 +9,7 @@ bool group_filters::examine() {
       [this](const std::string& group, const std::string& filter, message_offset offset) {
         return verdict_of(group, filter, offset);
       },
-      examined_max);
+      examined_max, [this](message_offset offset) { return messages_.gap_end(offset); });
   if (examined >= examined_max)
     context_.lead().wake_at(context_.time().steady);
   return examined > 0;

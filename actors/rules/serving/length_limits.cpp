@@ -152,6 +152,10 @@ std::optional<message_offset> length_limits::measure() {
       lead.wake_at(context_.time().steady);
       break;
     }
+    if (const auto stored = messages_.gap_end(sizes_.end()); stored && *stored > sizes_.end()) {
+      sizes_.skip_to(*stored);
+      continue;
+    }
     const auto* const message = messages_.view_of(sizes_.end());
     if (!message)
       return sizes_.end();

@@ -10,8 +10,9 @@ namespace waybill {
 
 namespace {
 
-policy_update change_to_offsets() {
+policy_update change_to_offsets(std::uint32_t routed_by = 0) {
   policy_update change;
+  change.routed_by = routed_by;
   change.kind = group_kind::offsets;
   change.keep_filter = true; // as at a join
   return change;
@@ -44,7 +45,7 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
   if (request.what == kind::detach || request.what == kind::remove)
     return remove(request, report);
   const bool is_new = request.what == kind::attach && !context_.groups().has_group(request.group);
-  groups_.set(request.group, change_to_offsets(),
+  groups_.set(request.group, change_to_offsets(request.routed_by),
               [this, request, is_new, report](const result<void>& done) {
                 if (done && is_new)
                   fetches_.note_new_group(request.group);

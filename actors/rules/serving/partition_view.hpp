@@ -18,6 +18,14 @@ struct transaction_view {
   friend bool operator==(const transaction_view&, const transaction_view&) = default;
 };
 
+struct compaction_view {
+  message_offset horizon{};
+  std::uint64_t carried = 0, bytes = 0; ///< in its pieces now
+  std::uint64_t removed = 0;            ///< ever
+  std::string waits_for{};              ///< what keeps it from the log's end; empty: nothing
+  friend bool operator==(const compaction_view&, const compaction_view&) = default;
+};
+
 struct partition_view {
   std::uint32_t number = 0;
   std::string state;  ///< "leading", "recovering", "offline"
@@ -35,6 +43,7 @@ struct partition_view {
   /// So old a message will be when the time comes that it waits for: of those that wait, the most.
   milliseconds longest_wait{};
   transaction_view transactions{};
+  compaction_view compaction{};
 };
 
 struct topic_details {
@@ -47,6 +56,7 @@ struct topic_details {
   std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
   kafka_topic_options kafka{};
   std::string former_name{}; ///< not empty: it is deleted, and in the trash
+  count_history earlier_counts{};
 };
 
 /// Fills in what the coordinator's record knows of a partition whose leader cannot tell.

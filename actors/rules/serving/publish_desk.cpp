@@ -41,7 +41,8 @@ void publish_desk::open(const opening_request& request, answer_to<opened_here> a
     return answer(*why);
   if (const auto* const holder = std::get_if<still_holder>(&verdict))
     return answer(opened_here{holder->opened, senders.last(request.producer),
-                              senders.known_since(request.producer)});
+                              senders.known_since(request.producer),
+                              senders.first_count(request.producer)});
   if (const auto why = context_.no_room())
     return answer(*why);
   const auto& record = std::get<append_opening>(verdict).record;
@@ -49,7 +50,8 @@ void publish_desk::open(const opening_request& request, answer_to<opened_here> a
                   [&senders, record, answer](const result<applied_entry>& outcome) {
                     if (outcome)
                       answer(opened_here{record.opened, senders.last(record.producer),
-                                         senders.known_since(record.producer)});
+                                         senders.known_since(record.producer),
+                                         senders.first_count(record.producer)});
                     else
                       answer(outcome.error());
                   });
@@ -96,6 +98,8 @@ batch_verdict publish_desk::judge(const publish_request& request) const {
 
 void publish_desk::note_appended(const publish_request& request, log_index entry) {
   auto& state = context_.lead().state();
+  if (request.routed_by == 0)
+    growth_.note_unrouted_batch();
   if (const auto key = request_key_in(request.producer))
     state.requests().appended({*key, request.number.value}, entry);
   else if (const auto id = kafka_producer_in(request.producer))
@@ -199,8 +203,10 @@ void publish_desk::forget_old_producers() {
 /// Only a new batch is asked this: a repeat keeps its first answer.
 result<std::uint32_t> publish_desk::check(const publish_request& request) const {
   if (request.refused.code != ec::none)
-    return request.refused;
+    return context_.outdated(request.routed_by).value_or(request.refused);
   if (auto why = context_.closed())
+    return *why;
+  if (auto why = context_.outdated(request.routed_by))
     return *why;
   if (context_.groups().transactions().home().is_home())
     return failure{

@@ -4,6 +4,7 @@
 
 #include "actors/rules/serving/consumer_desk.hpp"
 #include "actors/rules/serving/desk_context.hpp"
+#include "actors/rules/serving/growth_handler.hpp"
 #include "actors/rules/serving/part_handler.hpp"
 #include "actors/rules/serving/retention_watch.hpp"
 
@@ -32,9 +33,10 @@ enum class lost_batches : std::uint8_t {
 class publish_desk final : public partition_observer {
 public:
   publish_desk(const desk_context& context, const retention_watch& retention,
-               consumer_desk& consumers, const part_handler& parts, client_host& clients)
+               consumer_desk& consumers, const part_handler& parts, growth_handler& growth,
+               client_host& clients)
       : context_{context}, retention_{retention},
-        consumers_{consumers}, parts_{parts}, clients_{clients} {}
+        consumers_{consumers}, parts_{parts}, growth_{growth}, clients_{clients} {}
 
   /// Answers once the opening is committed. A request over HTTP needs none; with `take_over` it
   /// claims its key. @errors as `producers::judge_opening`, `request_keys::judge_claim`
@@ -81,6 +83,7 @@ private:
   const retention_watch& retention_;
   consumer_desk& consumers_;
   const part_handler& parts_;
+  growth_handler& growth_;
   client_host& clients_;
   publishers waiting_, waiting_for_disk_; ///< for the commit; for the leader's own disk
   log_index confirmed_locally_;    ///< producers of a `local` topic have their receipts up to here

@@ -31,8 +31,9 @@ struct publish_request {
   shared_bytes body{};        ///< encoded publish_body
   /// An interceptor has refused it: it is taken for a repeat alone.
   failure refused{ec::none, {}};
-  bool is_prepared = false;  ///< each message waits for a decision; the body names the owner
-  bool is_divisible = false; ///< the AMQP gateway sends it, and can leave messages out
+  bool is_prepared = false;    ///< each message waits for a decision; the body names the owner
+  bool is_divisible = false;   ///< the AMQP gateway sends it, and can leave messages out
+  std::uint32_t routed_by = 0; ///< the partition count; 0: its sender cannot route it anew
 };
 struct publish_outcome {
   std::uint64_t question = 0;
@@ -51,7 +52,8 @@ struct publish_outcome {
 struct opened_here {
   producer_epoch opened;
   last_batch last;
-  std::uint64_t since = 0; ///< `producers::known_since`
+  std::uint64_t since = 0;       ///< `producers::known_since`
+  std::uint32_t first_count = 0; ///< `producers::first_count`
 };
 
 struct join_request {
@@ -63,12 +65,13 @@ struct join_request {
   bool is_sole = false; ///< no other consumer of the group may have credit meanwhile
   /// A new group gets this filter, and an existing one must have it; empty: the group's.
   std::string filter{};
-  milliseconds expires{};     ///< of a new group; 0: never
-  bool starts_at_end = false; ///< a new group starts at the first undecided message, or the end
-  std::int32_t priority = 0;  ///< it gets messages only while no higher consumer has room
-  bool needs_group = false;   ///< a missing group is not created: the answer is `unknown_group`
-  milliseconds start_ago{};   ///< with `starts_at_end`: at the end as it was this long ago
-  milliseconds lease_min{};   ///< the lease that the client was told when it subscribed
+  milliseconds expires{};      ///< of a new group; 0: never
+  bool starts_at_end = false;  ///< a new group starts at the first undecided message, or the end
+  std::int32_t priority = 0;   ///< it gets messages only while no higher consumer has room
+  bool needs_group = false;    ///< a missing group is not created: the answer is `unknown_group`
+  milliseconds start_ago{};    ///< with `starts_at_end`: at the end as it was this long ago
+  milliseconds lease_min{};    ///< the lease that the client was told when it subscribed
+  std::uint32_t routed_by = 0; ///< as in `policy_update`
 };
 struct join_result {
   milliseconds lease{};
@@ -212,6 +215,7 @@ struct policy_update {
   std::optional<milliseconds> fail_for{}; ///< 0: none
   std::optional<group_kind> kind{};
   bool only_if_default = false; ///< a group whose policy somebody has set stays as it is
+  std::uint32_t routed_by = 0;  ///< the partitions that get this request; 0: it is for this one
 };
 
 /// Where a group goes on reading.
@@ -309,6 +313,7 @@ struct offset_request {
   /// Of a read: `overloaded` while a transaction holds a position of the group. Afterwards none
   /// with a lower fence can hold one.
   bool is_stable = false;
+  std::uint32_t routed_by = 0; ///< of an attach, as in `policy_update`
 };
 /// The position after the request. A group that does not exist has none.
 using offset_result = group_position;
@@ -401,7 +406,16 @@ struct open_producer_call {
   std::string transaction_owner{}; ///< of what it prepares: the user who has logged in
   std::string sender{};      ///< the only AMQP `user_id` that its messages may have; empty: any
   bool is_for_parts = false; ///< it writes parts of transactions only, which need no opening
+  bool knows_growth = true;  ///< else the answer ends at `producer_info::pinned`
 };
+struct routed_batch {
+  std::uint32_t partition = 0;
+  batch_number number{}, previous{};
+  shared_bytes bytes{};
+  bool is_prepared = false;
+  std::uint32_t routed_by = 0; ///< as in `publish_request`
+};
+
 /// What a consumer says of its group. A group that it creates gets these settings.
 struct group_settings {
   std::string filter{};      ///< an existing group must have the same; empty: the group's
@@ -430,10 +444,13 @@ struct producer_info {
     last_batch last;
     failure why{ec::none, {}}; ///< else: out of service, and `last` is not known
     std::uint64_t since = 0;
+    std::uint32_t first_count = 0; ///< as in `opened_here`
   };
   std::vector<partition> partitions;
   topic_id topic{};
   key_partitioner partitioner = key_partitioner::fnv1a;
+  std::uint32_t pinned = 0;      ///< the partition count at the name's first opening; 0: not known
+  std::uint32_t first_count = 0; ///< the topic's
 };
 struct subscription_info {
   milliseconds lease{};

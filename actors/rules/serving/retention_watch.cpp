@@ -1,6 +1,7 @@
 // When a leader looks at retention, and what it appends for it.
 #include "actors/rules/serving/retention_watch.hpp"
 
+#include "actors/rules/delivery/groups_compaction.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 
@@ -67,6 +68,8 @@ void retention_watch::look_at_grace() {
 
 retention_settings retention_watch::with_grace() const {
   auto all = settings();
+  all.bytes =
+      published_limit(context_.groups().compaction(), context_.lead().state().keeper(), all.bytes);
   if (all.is_in_doubt)
     all = {.keep = all.keep.count() > 0 || was_keeping_ ? keep_in_doubt : milliseconds{0}};
   if (is_in_grace_)

@@ -13,11 +13,13 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
       retention_{context_, retention}, history_{context_}, groups_{context_, with.messages},
       consumers_{context_, groups_, {with.clients, with.messages}},
       parts_{context_, offsets_, consumers_.lengths(), with.peers}, home_{context_, with.peers},
-      producers_{context_, retention_, consumers_, parts_, with.clients},
+      growth_{context_, with.growth}, compaction_{context_, with.messages, with.compaction},
+      producers_{context_, retention_, consumers_, parts_, growth_, with.clients},
       letters_{context_, with.messages, consumers_.lengths()},
       transfers_{context_, letters_, with.transfers}, trash_{context_, groups_,
                                                              consumers_.lengths(), with.messages} {
   observe(history_);
+  observe(growth_);
   observe(groups_);
   observe(producers_);
   observe(consumers_);
@@ -30,6 +32,14 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
   observe(parts_);
   observe(home_);
   observe(names_);
+}
+
+void served_partition::set_layout(const topic_layout& layout, const moment& now) {
+  leader_.time().set(now);
+  growth_.set(layout);
+  compaction_.set(layout.compaction);
+  context_.note_compacted(layout.compaction.has_value());
+  turn();
 }
 
 void served_partition::transact(const transaction_request& request, const moment& now,
@@ -66,6 +76,7 @@ void served_partition::turn() {
     return;
   clients_.send_receipts();
   consumers_.pass_time();
+  growth_.look();
   if (leader_.is_leading())
     consumers_.examine();
   transactions_.propose();
@@ -80,6 +91,7 @@ void served_partition::turn() {
   expiry_.look();
   retention_.look();
   trash_.look();
+  compaction_.look();
   if (leader_.rollbacks().has_work() && context_.has_version_0_3() && !context_.is_disk_full())
     leader_.rollbacks().page_out();
   history_.write_if_due();

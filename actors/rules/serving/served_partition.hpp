@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/rules/serving/close_desk.hpp"
+#include "actors/rules/serving/compaction_handler.hpp"
 #include "actors/rules/serving/consumer_desk.hpp"
 #include "actors/rules/serving/fetch_handler.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
@@ -26,6 +27,8 @@ public:
     message_host& messages;
     transfer_host& transfers;
     peer_host& peers;
+    growth_host* growth = nullptr;
+    compaction_host* compaction = nullptr;
   };
   /// The hosts and `bounds` outlive this. `lead().start` begins the work.
   served_partition(leader_terms terms, const retention_settings& retention, const limits& bounds,
@@ -53,6 +56,8 @@ public:
   [[nodiscard]] close_desk& closing(const moment& now) { return at(now, closing_); }
   [[nodiscard]] retention_watch& retention(const moment& now) { return at(now, retention_); }
 
+  [[nodiscard]] growth_handler& growth(const moment& now) { return at(now, growth_); }
+  void set_layout(const topic_layout& layout, const moment& now);
   /// Hands the request to the home's or the parts' handler.
   void transact(const transaction_request& request, const moment& now,
                 const answer_to<transaction_response>& answer);
@@ -61,6 +66,8 @@ public:
   [[nodiscard]] const desk_context& context() const noexcept { return context_; }
   [[nodiscard]] const retention_watch& retention() const noexcept { return retention_; }
   [[nodiscard]] const history_writer& history() const noexcept { return history_; }
+  [[nodiscard]] const growth_handler& growth() const noexcept { return growth_; }
+  [[nodiscard]] const compaction_handler& compaction() const noexcept { return compaction_; }
 
 private:
   friend struct planted_mistakes; // of the simulation
@@ -85,6 +92,8 @@ private:
   transaction_home home_;
   transaction_keys keys_{context_, home_};
   transaction_names names_{context_, home_};
+  growth_handler growth_;
+  compaction_handler compaction_;
   publish_desk producers_;
   letter_desk letters_;
   transfer_desk transfers_;

@@ -63,6 +63,10 @@ public:
   [[nodiscard]] virtual std::optional<whole_message> message_at(message_offset offset) = 0;
   /// Key and headers, for filters; null: it must be read. Valid until the host's next call.
   [[nodiscard]] virtual const message_view* view_of(message_offset offset) = 0;
+  /// As `gap_lookup`. The calls above answer only for offsets that have a message.
+  [[nodiscard]] virtual std::optional<message_offset> gap_end(message_offset offset) {
+    return offset;
+  }
   /// Brings a message and some behind it into memory. Answers whether the log has it.
   virtual void read(message_offset offset, host_answer<bool> then) = 0;
   /// Sends messages to their consumers. @pre `facts_of` has answered for each

@@ -2,6 +2,7 @@
 #include "actors/rules/serving/trash_handler.hpp"
 
 #include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/groups_compaction.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/redriven_batch.hpp"
@@ -115,6 +116,11 @@ std::optional<failure> trash_handler::objection_to_restore(const item& of) const
   const auto count = entry.messages + (is_in_place ? 0 : entry.dead_letters);
   const auto subject =
       "these " + std::to_string(count) + " messages of " + context_.lead().subject();
+  if (context_.is_compacted() && !is_in_place && is_for_all_groups(of))
+    return failure{ec::rejected, subject +
+                                     " would replace newer values of their keys, because the "
+                                     "topic is compacted: turn that off" +
+                                     restore_elsewhere};
   if (const auto most = context_.retention().bytes;
       most > 0 && !is_in_place &&
       entry.bytes + state.keeper().bytes_from(first_unread(state.groups())) > most)
@@ -198,8 +204,16 @@ void trash_handler::append_again(const trash_request& request, const trash_page&
   const auto* const of = trash.find(request.item);
   if (const auto why = of == nullptr ? reader_.missing(request.item) : context_.closed())
     return answer(*why);
-  if (page.messages.empty())
+  if (page.covered.empty())
     return answer(nothing_to_restore());
+  if (page.messages.empty()) // compaction has removed them all
+    return release({.what = trash_request::kind::release,
+                    .item = request.item,
+                    .user = request.user,
+                    .passed = {page.covered.front().first, page.next}},
+                   [answer](const result<trash_result>& done) {
+                     answer(done ? result<std::uint64_t>{std::uint64_t{0}} : done.error());
+                   });
   const auto group = is_for_all_groups(*of) ? std::string{} : of->label.group;
   if (!group.empty() && (groups_.is_changing(group) || !context_.groups().has_group(group)))
     return answer(failure{ec::overloaded, "group \"" + group + "\" is being changed; try again"});
@@ -273,6 +287,8 @@ void trash_handler::release(const trash_request& request, const answer_to<trash_
   for (const auto& each : found.items)
     if (request.what != kind::evict || each.cause != discard_cause::seek)
       record.items.push_back(each.id);
+  record.purged =
+      common(to_set({request.passed}), offsets_in_pieces(context_.groups().compaction()));
   if (request.what == kind::evict)
     record.purged = to_set({request.offsets});
   for (const auto offset : request.published)

@@ -119,7 +119,15 @@ void trash_reader::read_log(const trash_list::item& of, message_offset first,
   trash_page page;
   std::size_t bytes = 0;
   for (std::optional next{first}; next && *next < end && page.messages.size() < page_messages_max;
-       next = next_message(of, after(*next))) {
+       next = next_message(of, page.next)) {
+    const auto stored = messages_.gap_end(*next);
+    if (!stored)
+      break;
+    if (*stored > *next) {
+      page.next = std::min({*stored, end, of.messages.first_outside(*next)});
+      add_behind(page.covered, {*next, page.next});
+      continue;
+    }
     auto found = messages_.message_at(*next);
     if (!found || (!page.messages.empty() && bytes + found->bytes.size() > page_bytes_max))
       break;
@@ -132,7 +140,7 @@ void trash_reader::read_log(const trash_list::item& of, message_offset first,
     add_behind(page.covered, just(*next));
     page.next = after(*next);
   }
-  if (!page.messages.empty()) {
+  if (!page.covered.empty()) {
     answer(page);
     return context_.turn(); // which frees what was read
   }
@@ -140,7 +148,8 @@ void trash_reader::read_log(const trash_list::item& of, message_offset first,
     const auto* const item = context_.groups().trash().find(id);
     if (!found)
       answer(found.error());
-    else if (!messages_.message_at(first) && item != nullptr && item->messages.contains(first))
+    else if ((!*found || messages_.gap_end(first) == first) && !messages_.message_at(first) &&
+             item != nullptr && item->messages.contains(first))
       answer(not_stored(first));
     else
       read(id, first, answer);

@@ -30,6 +30,7 @@ struct trash_request {
   bool is_dry_run = false;                 ///< for restore and empty
   std::string user{};                      ///< who asks; empty: no login was needed
   std::vector<message_offset> published{}; ///< for release
+  offset_range passed{}; ///< for release: all of it is published, so compaction's gaps leave too
 };
 
 struct trash_result {

@@ -89,6 +89,7 @@ std::string rest_of(const group_books& g) {
   add(g.undecided, "undecided");
   add(g.filtered, "filtered");
   add(g.rolled_back, "rolled back");
+  add(g.compacted, "compacted");
   add(g.dead, "dead");
   add(g.redriven, "redriven");
   add(g.purged, "purged");
@@ -184,6 +185,9 @@ private:
       take_end(name, end);
     partitions_.add({name, grouped(p.confirmed), grouped(p.live), grouped(p.dropped),
                      grouped(p.entries), grouped(p.at.index.value), one.balances() ? "yes" : "NO"});
+    if (const auto& t = p.compaction; t.covered > 0)
+      compaction_.add({name, grouped(t.covered), grouped(t.carried), grouped(t.superseded),
+                       grouped(t.tombstones), grouped(t.invisible + t.released)});
     if (const auto& t = p.transactions; t.prepared > 0)
       transactions_.add({name, grouped(t.prepared), grouped(t.undecided), grouped(t.committed),
                          grouped(t.rolled_back), grouped(t.expired),
@@ -228,6 +232,8 @@ private:
     std::string text = partitions_.empty() ? "No topics.\n\n" : partitions_.text() + "\n";
     if (!groups_.empty())
       text += groups_.text() + "\n";
+    if (!compaction_.empty())
+      text += compaction_.text() + "\n";
     if (!transactions_.empty())
       text += transactions_.text() + "\n";
     if (all.discards)
@@ -281,6 +287,12 @@ private:
                  {"ACKED", align::right},
                  {"BALANCES"},
                  {"OTHER"}}};
+  table compaction_{{{"PARTITION", align::left, overlong::stays_whole},
+                     {"COMPACTED", align::right},
+                     {"CARRIED", align::right},
+                     {"SUPERSEDED", align::right},
+                     {"TOMBSTONES", align::right},
+                     {"OTHER", align::right}}};
   table transactions_{{{"PARTITION", align::left, overlong::stays_whole},
                        {"PREPARED", align::right},
                        {"UNDECIDED", align::right},

@@ -127,7 +127,8 @@ private:
           "The topic with the id " + std::to_string(id.topic.value) +
           " was skipped because its name is unknown: it was deleted, or created after the backup.");
     const auto now = std::ranges::find(topics_, id.topic.value, &topic_info::id);
-    if (now != topics_.end() && now->partitions.at(id.number).state != "leading")
+    if (now != topics_.end() &&
+        (id.number >= now->partitions.size() || now->partitions[id.number].state != "leading"))
       return note(partition_text(name, id.number) +
                   " has no leader and was not compared: try again when it has one.");
     // An entry's hash covers all earlier entries. So nothing is lost before the last entry that the

@@ -45,6 +45,8 @@ admin::receipt_verdict missing_record(const browsed_page& page, message_offset o
   for (const auto& gap : page.gone)
     if (gap.messages.first <= offset && offset < gap.messages.end)
       return {"dropped", "Its hash can no longer be compared.", true};
+  if (offset < page.next && offset < page.end) // only compaction leaves other gaps
+    return {"superseded", "Its hash can no longer be compared.", true};
   return {"unknown", "The partition's next offset is " + std::to_string(page.end.value) + "."};
 }
 

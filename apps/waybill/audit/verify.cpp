@@ -27,6 +27,9 @@ UTF-16.
   in-log       exactly this message was found in the log
   dropped      it was in the log, and was deleted after every group had settled
                it, or unread by the topic's retention (the audit counts those)
+  carried      compaction has kept it
+  superseded   compaction has removed it, because a later message has its key; also said of
+               an expired tombstone, and of a rolled-back message
   different    another entry is at its position: the receipt is from another log
   lost         it was in the log, but its position can no longer be read
   unknown      it was never seen here, or no record of it remains
@@ -48,7 +51,7 @@ there is delivered when the partition is back online.
 In a cluster, every reachable replica is checked, and the line shows how many of them have or had
 the message. A receipt fails if any replica has a different message at its position, or has lost it.
 Once a partition has failed to answer, its remaining receipts are also reported as not-asked.
-Exit status: 0 every receipt is in the log or was dropped; 1 otherwise, or if there is no receipt at
+Exit status: 0 every receipt is in-log, dropped, carried or superseded; 1 otherwise, or if there is no receipt at
 all.)";
 
 /// Receipts of one entry that are asked about together cost as much as one or two.

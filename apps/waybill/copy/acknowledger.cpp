@@ -38,7 +38,7 @@ void acknowledger::receive(std::span<const copied_mark> marks) {
     if (!next)
       return;
     if (next->partition() >= marks.size())
-      throw diverged(job_, next->partition());
+      throw source_changed(job_);
     if (held_.empty())
       moved_at_ = clock::now();
     if (next->offset() >= marks[next->partition()].next)

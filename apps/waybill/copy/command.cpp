@@ -107,32 +107,57 @@ public:
     settle_sides();
     client source = c_.as.open(c_.servers, options_for("Source"));
     client target = s_.to_access.open(s_.to_servers, options_for("Target"));
-    const std::stop_source stop;
     copying::job j{.source = source,
                    .target = target,
                    .from = describe_side(source, s_.from, "Source"),
                    .to = describe_side(target, s_.to, "Target"),
                    .group = s_.group,
                    .delivery_timeout = stall_timeout(),
-                   .stop = stop.get_token()};
+                   .stop = {}};
     if (j.from.id == j.to.id && (s_.to_servers == c_.servers || !has_other_log(j)))
       throw usage_error{
           "FROM and TO are the same topic; use --to-server to copy to another cluster."};
     if (j.group.empty())
       j.group = default_group(j.to);
     begin(j);
+    if (j.from.kafka.partitioner != j.to.kafka.partitioner)
+      c_.err.note(
+          "Warning: " + j.from.name + " and " + j.to.name +
+          " have different partitioners. A producer that hashes keys itself, as Kafka's do, will "
+          "not find a key's partition: create the target with `waybill topic create --like`.");
+    copying::copy_counts counts;
+    auto trouble = copy_once(j, counts);
+    while (trouble && trouble->code == ec::unknown_topic && has_grown(j))
+      trouble = copy_once(j, counts);
+    return report(j, counts, trouble);
+  }
+
+  /// Takes the source's new partitions into the job.
+  static bool has_grown(copying::job& j) {
+    try {
+      auto now = j.source.describe_topic(j.from.name);
+      if (now.id != j.from.id || now.partitions.size() <= j.from.partitions.size())
+        return false;
+      j.from = std::move(now);
+      return true;
+    } catch (const client_error&) {
+      return false; // the copy's own failure is reported
+    }
+  }
+
+  std::optional<failure> copy_once(copying::job& j, copying::copy_counts& counts) {
+    const std::stop_source stop;
+    j.stop = stop.get_token();
     copying::copy_run copy{j,
                            stop,
                            {.follow = s_.follow,
                             .stall_timeout = stall_timeout(),
                             .is_interrupted = stop_signal::requested,
                             .note = [this](const std::string& text) { c_.err.note(text); }}};
-    std::optional<failure> trouble;
-    {
-      const progress shown{c_.err, [this, &copy] { return progress_line(copy.progress()); }};
-      trouble = copy.run();
-    }
-    return report(j, copy.progress().counts, trouble);
+    const progress shown{c_.err, [this, &copy] { return progress_line(copy.progress()); }};
+    auto trouble = copy.run();
+    counts += copy.progress().counts;
+    return trouble;
   }
 
 private:

@@ -94,18 +94,21 @@ void copy_run::attempt(const std::function<void()>& task) {
 void copy_run::survey() {
   const auto topic = job_.source.describe_topic(job_.from.name);
   if (topic.id != job_.from.id || topic.partitions.size() != slots_.size())
-    throw client_error{{ec::unknown_topic, "The source topic " + topic.name +
-                                               " was deleted and recreated during the copy."}};
+    throw source_changed(job_);
   // Only this thread sets `copier`.
   if (std::ranges::any_of(slots_, [](const slot& each) { return !each.copier; }))
     start_copiers(topic);
+  was_led_ |= std::ranges::all_of(topic.partitions,
+                                  [](const partition_info& p) { return p.state == "leading"; });
   const std::lock_guard lock{mutex_};
   for (const auto& p : topic.partitions) {
     auto& s = slots_.at(p.number);
     if (p.state != "leading")
       passing_ = {ec::partition_offline,
                   "the source's " + partition_text(topic.name, p.number) + ": " + p.detail};
-    else if (s.copier && !s.is_busy && p.next_offset != s.mark.next &&
+    else if (s.copier && !s.is_busy && !awaits_parent(p.number) &&
+             (p.next_offset != s.mark.next ||
+              (!topic.earlier_counts.empty() && s.copier->target_count() == 0)) &&
              s.not_before <= clock::now()) {
       s.is_busy = true;
       queue_.push_back(p.number);
@@ -114,14 +117,33 @@ void copy_run::survey() {
   }
 }
 
+/// The older messages of an added partition's keys are copied first. @pre the mutex is held
+bool copy_run::awaits_parent(std::uint32_t partition) const {
+  for (auto parent = source_parent(job_, partition); parent;
+       parent = source_parent(job_, parent->number))
+    if (const auto& s = slots_[parent->number];
+        !s.copier || s.copier->target_count() == 0 || s.mark.next < s.end)
+      return true;
+  return false;
+}
+
 void copy_run::start_copiers(const topic_info& topic) {
   for (const auto& group : group_partitions(job_)) {
-    const auto& p = topic.partitions.at(group.partition);
+    if (group.partition >= slots_.size())
+      continue;
+    const auto& p = topic.partitions[group.partition];
     const std::lock_guard lock{mutex_};
     auto& s = slots_[group.partition];
     if (s.copier || p.state != "leading")
       continue;
-    s.copier = std::make_unique<partition_copier>(job_, group, p.next_offset);
+    // A parent's end has to include all that came before its split.
+    if (!topic.earlier_counts.empty() && !was_led_)
+      continue;
+    const auto parent = source_parent(job_, group.partition);
+    if (parent && !slots_[parent->number].copier)
+      continue;
+    s.copier = std::make_unique<partition_copier>(
+        job_, group, p.next_offset, parent ? slots_[parent->number].copier.get() : nullptr);
     s.mark = s.copier->mark();
     s.begin = group.floor;
     s.end = std::max(p.next_offset, group.floor);

@@ -54,6 +54,7 @@ private:
 
   void survey();
   void start_copiers(const topic_info& topic);
+  [[nodiscard]] bool awaits_parent(std::uint32_t partition) const;
   [[nodiscard]] bool is_copied() const;
   [[nodiscard]] bool is_acknowledged();
   [[nodiscard]] std::optional<failure> stalled() const;
@@ -67,6 +68,7 @@ private:
   std::stop_source stop_;
   const run_options options_;
   acknowledger acknowledger_;
+  bool was_led_ = false; ///< an earlier survey has found a leader in every partition
 
   mutable std::mutex mutex_;
   std::condition_variable_any changed_;

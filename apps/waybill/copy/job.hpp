@@ -31,6 +31,14 @@ struct job {
   std::stop_token stop;
 };
 
+/// None: the source was created with that partition.
+[[nodiscard]] inline std::optional<partition_parent> source_parent(const job& j,
+                                                                   std::uint32_t partition) {
+  auto counts = j.from.earlier_counts;
+  counts.push_back(static_cast<std::uint32_t>(j.from.partitions.size()));
+  return parent_of(counts, partition);
+}
+
 /// Part of all batch numbers from the moment when the group has lost messages unread. So the target
 /// remembers that it lacks some, even if the group is deleted.
 inline constexpr std::uint64_t holes_flag = std::uint64_t{1} << 52;
@@ -90,6 +98,13 @@ struct copied_mark {
                            " has. Nothing more is acknowledged. Continue with a new --group, which "
                            "may copy some messages twice, and then delete group " +
                            j.group + "."}};
+}
+
+/// If it has only grown, the command begins another run.
+[[nodiscard]] inline client_error source_changed(const job& j) {
+  return client_error{
+      {ec::unknown_topic, "The source topic " + j.from.name +
+                              " was deleted and recreated, or has grown, during the copy."}};
 }
 
 [[nodiscard]] inline client_error diverged(const job& j, std::uint32_t partition) {

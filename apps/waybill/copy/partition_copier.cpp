@@ -1,6 +1,7 @@
 // Reads a page, skips what the target has, sends the rest, and waits for the receipts.
 #include "apps/waybill/copy/partition_copier.hpp"
 
+#include "storage/model/compaction.hpp"
 #include "storage/model/entry.hpp"
 
 #include <algorithm>
@@ -45,11 +46,10 @@ copy_counts& copy_counts::operator+=(const copy_counts& more) {
 }
 
 partition_copier::partition_copier(const job& j, const group_partition_info& group,
-                                   message_offset end)
-    : job_{j}, partition_{group.partition}, end_at_start_{end}, log_{j, group.partition},
-      settled_ahead_{settled_above_floor(group, end)}, mark_{group.floor}, holes_{
-                                                                               has_discarded(group),
-                                                                               group.reopened} {}
+                                   message_offset end, const partition_copier* parent)
+    : job_{j}, parent_{parent}, partition_{group.partition},
+      end_at_start_{end}, log_{j, group.partition}, settled_ahead_{settled_above_floor(group, end)},
+      mark_{group.floor}, holes_{has_discarded(group), group.reopened} {}
 
 bool partition_copier::step() {
   try {
@@ -70,10 +70,19 @@ void partition_copier::open_producer() {
   producer_options options;
   options.name = "copy-" + std::to_string(job_.from.id) + "-" + to_string(hash_of(job_.group)) +
                  "-" + std::to_string(partition_);
+  // The keys go where the parent has put them. Numbers mean something only with their count.
+  const auto inherited = parent_ == nullptr ? 0 : parent_->target_count();
+  options.name += inherited == 0 ? "" : "-of-" + std::to_string(inherited);
   options.retry.delivery_timeout = job_.delivery_timeout;
   options.ends_at_failure = true;
   options.stop_opening = job_.stop;
   producer_ = job_.target.producer(job_.to.name, options);
+  if (!job_.from.earlier_counts.empty() &&
+      std::ranges::none_of(producer_->last_batches(), &last_batch::is_known))
+    throw client_error{
+        {ec::partition_offline, "a partition of the target " + job_.to.name + " has no leader"}};
+  target_count_ = inherited == 0 ? producer_->partitions() : inherited;
+  log_.set_target_count(target_count_);
   if (const auto id = producer_->topic_id(); id != 0 && id != job_.to.id)
     throw client_error{{ec::unknown_topic, "The target topic " + job_.to.name +
                                                " was deleted and recreated during the copy."}};
@@ -242,6 +251,8 @@ partition_copier::proof partition_copier::compare_last_batch(std::uint32_t to) {
     (void)producer_->close(milliseconds{0}); // the refusal has ended it
     open_producer();
   }
+  if (is_compacted(job_.from.kafka)) // which removes single acknowledged messages
+    return proof::impossible;
   throw diverged(job_, partition_);
 }
 

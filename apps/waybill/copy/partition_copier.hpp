@@ -4,6 +4,7 @@
 
 #include "apps/waybill/copy/source_log.hpp"
 
+#include <atomic>
 #include <map>
 #include <optional>
 
@@ -21,7 +22,9 @@ class partition_copier {
 public:
   /// @param group how the job's group stands in the partition
   /// @param end the partition's next offset, read before `group`
-  partition_copier(const job& j, const group_partition_info& group, message_offset end);
+  /// @param parent of an added partition. It has its `target_count` before the first step.
+  partition_copier(const job& j, const group_partition_info& group, message_offset end,
+                   const partition_copier* parent);
 
   /// Copies the next page, and returns when the target has confirmed it. After a failure the next
   /// call asks the target anew what it has.
@@ -33,6 +36,8 @@ public:
   [[nodiscard]] message_offset position() const noexcept { return read_.next; }
   /// The undecided message at which the last step has stopped.
   [[nodiscard]] std::optional<message_offset> undecided() const noexcept { return undecided_; }
+  /// The number of partitions that it routes by; 0: not known yet. Any thread may ask.
+  [[nodiscard]] std::uint32_t target_count() const noexcept { return target_count_; }
   /// Of the messages before the mark.
   [[nodiscard]] const copy_counts& counts() const noexcept { return counts_; }
 
@@ -63,9 +68,11 @@ private:
   [[nodiscard]] bool send(routed batches);
 
   const job& job_;
+  const partition_copier* parent_;
+  std::atomic<std::uint32_t> target_count_ = 0;
   const std::uint32_t partition_;
   const message_offset end_at_start_;
-  const source_log log_;
+  source_log log_;
   std::uint64_t settled_ahead_; ///< by the group behind the mark, as far as is known
   copied_mark mark_;
   copy_counts counts_;

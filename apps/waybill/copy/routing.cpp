@@ -18,7 +18,7 @@ std::optional<wall_time> time_if_set(wall_time at) {
 std::uint32_t target_partition(const browsed_message& m, partition_counts counts) {
   if (counts.source == counts.target &&
       (m.key.empty() || counts.source_partitioner == counts.target_partitioner))
-    return m.partition;
+    return m.partition % counts.target; // an added partition joins its ancestor
   if (!m.key.empty())
     return partition_of_key(m.key, counts.target, counts.target_partitioner);
   return static_cast<std::uint32_t>((m.partition + m.offset.value / keyless_block) % counts.target);

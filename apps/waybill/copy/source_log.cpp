@@ -8,10 +8,16 @@ bool may_be_redriven(const browsed_message& m) {
       m.headers, [](const auto& header) { return header.first == "waybill-original-id"; });
 }
 
+/// The source's count is its first one, so that every run and every partition routes alike.
+source_log::source_log(const job& j, std::uint32_t partition)
+    : job_{j}, partition_{partition}, counts_{static_cast<std::uint32_t>(j.from.partitions.size()),
+                                              1, j.from.kafka.partitioner, j.to.kafka.partitioner} {
+  if (!j.from.earlier_counts.empty())
+    counts_.source = j.from.earlier_counts.front();
+}
+
 std::uint32_t source_log::target_of(const browsed_message& m) const {
-  return target_partition(m, {static_cast<std::uint32_t>(job_.from.partitions.size()),
-                              static_cast<std::uint32_t>(job_.to.partitions.size()),
-                              job_.from.kafka.partitioner, job_.to.kafka.partitioner});
+  return target_partition(m, counts_);
 }
 
 bool source_log::has(message_offset offset) const {

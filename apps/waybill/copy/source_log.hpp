@@ -9,7 +9,10 @@ namespace waybill::cli::copying {
 /// Questions about one source partition, each of which makes calls. @throws client_error
 class source_log {
 public:
-  source_log(const job& j, std::uint32_t partition) : job_{j}, partition_{partition} {}
+  source_log(const job& j, std::uint32_t partition);
+
+  /// As the partition's producer has it, which keeps its count when the target grows.
+  void set_target_count(std::uint32_t count) { counts_.target = count; }
 
   /// The partition of the target for this message.
   [[nodiscard]] std::uint32_t target_of(const browsed_message& m) const;
@@ -30,6 +33,7 @@ private:
 
   const job& job_;
   std::uint32_t partition_;
+  partition_counts counts_;
 };
 
 /// A redrive for one group is a new message in the log, which all other groups have settled.

@@ -305,6 +305,28 @@ void note_deleted(context& c, const base_index& index, const definitions& catalo
              (count > names.size() ? " and more" : "") + ". Use --topic or --until to get them.");
 }
 
+/// A catalog may be older than a growth whose partitions have messages already.
+void add_grown_partitions(definitions& catalog, base_source& base, std::optional<wall_time> until) {
+  const auto& topics = base.index().topics;
+  if (std::ranges::none_of(catalog.topics, [&topics](const auto& each) {
+        return topics.contains(each.first) &&
+               topics.at(each.first).partitions > each.second.record.partitions;
+      }))
+    return;
+  std::map<topic_id, count_history> counts;
+  require(base.for_each_section([&](const archive_section& section, const section_ref&) {
+    const auto& [id, number] = section.partition;
+    if (section.kind == section_kind::topic)
+      counts[id].push_back(number);
+    else if (const auto known = catalog.topics.find(id);
+             known != catalog.topics.end() && section.kind == section_kind::entries &&
+             number >= known->second.record.partitions &&
+             (!until || section.run.from.stamped <= *until))
+      raise_counts(known->second.record, counts[id]);
+    return result<void>{};
+  }));
+}
+
 /// Only reading a section finds a flipped bit, so `--partial` cannot know of it beforehand.
 void require_sound_files(const read_ahead& source, const result<void>& outcome) {
   if (!outcome && source.has_failed())
@@ -321,6 +343,7 @@ status restore_archive(context& c, const restore_options& options) {
   const auto base = until ? base_covering(c, options, *until) : newest_base(c, options);
   auto catalog = catalog_for(c, *base, options);
   add_trash(catalog, base->index(), options);
+  add_grown_partitions(catalog, *base, until);
   read_ahead source{*base};
   restoration work{source, until,
                    options.is_partial ? restoration::extent::everything : restoration::extent::cut};

@@ -14,6 +14,8 @@ result<definitions> follow_source(const definitions& own, definitions source, wa
                    "the source has none of the standby's topics, so it may be another cluster, or "
                    "have lost its data; to follow it anyway, use an empty directory"};
   for (const auto& [id, each] : own.topics) {
+    if (const auto theirs = source.topics.find(id); theirs != source.topics.end())
+      raise_counts(theirs->second.record, counts_of(each.record)); // ZooKeeper may be set back
     const auto expiry = own.deleted.find(id);
     const bool is_news = expiry == own.deleted.end();
     if (source.topics.contains(id) || (is_news ? !holds_messages(each) : expiry->second <= now))

@@ -90,7 +90,10 @@ standby_round standby::follow(standby_source& source, catalog_read catalog) {
     served.insert(each.id);
   if (served.size() != own_.topics.size() - own_.deleted.size() ||
       catalog == catalog_read::always ||
-      !std::ranges::all_of(served, [this](topic_id id) { return is_live(id); })) {
+      std::ranges::any_of(*listed, [this](const source_topic& each) {
+        return !is_live(each.id) ||
+               each.partitions.size() > own_.topics.at(each.id).record.partitions;
+      })) {
     follow_catalog(source, *listed);
     is_catalog_fresh_ = round_.stale_catalog.empty();
   }
@@ -155,7 +158,8 @@ void standby::follow_catalog(standby_source& source, const std::vector<source_to
 /// A record never names a replica that the store lacks.
 void standby::take_catalog(definitions next) {
   for (const auto id : next.partitions())
-    if (!own_.topics.contains(id.topic))
+    if (const auto known = own_.topics.find(id.topic);
+        known == own_.topics.end() || id.number >= known->second.record.partitions)
       into_.open(id);
   round_.has_changed = next.write(into_.data(), this_moment());
   const auto before = std::exchange(own_, std::move(next));
@@ -200,10 +204,20 @@ void standby::follow_logs(standby_source& source, const source_listing& listed) 
     round_.problems.push_back(listed.no_cut);
     follow_verdict(unread_.judge({}, log_index{1}, steady_now()));
   }
-  for (const auto& topic : listed.topics)
-    for (std::uint32_t number = 0; is_live(topic.id) && number < topic.partitions.size(); ++number)
-      if (const auto& why = topic.partitions[number].unavailable; !why.empty())
+  for (const auto& topic : listed.topics) {
+    if (!is_live(topic.id))
+      continue;
+    const std::size_t own = own_.topics.at(topic.id).record.partitions,
+                      theirs = topic.partitions.size();
+    for (std::uint32_t number = 0; number < std::max(own, theirs); ++number)
+      if (number >= std::min(own, theirs)) {
+        round_.problems.push_back(partition_text(topic.name, number) +
+                                  ": the topic's record differs from its listing");
+        follow_verdict(unread_.judge({topic.id, number}, log_index{1}, steady_now()));
+      } else if (const auto& why = topic.partitions[number].unavailable; !why.empty()) {
         add_unread({topic.id, number}, why);
+      }
+  }
   if (lacks_partition_)
     return;
   for (const auto& each : listed.topics)

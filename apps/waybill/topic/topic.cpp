@@ -20,7 +20,7 @@ namespace {
 
 struct topic_settings : topic_request {
   std::string name;
-  std::optional<std::uint32_t> other_partitions; ///< asked of `set`, which cannot do that
+  std::string like; ///< the topic whose settings a new one gets
   bool yes = false, if_not_exists = false;
   disposal how = disposal::to_trash;
 };
@@ -94,11 +94,15 @@ std::string kafka_options_text(const kafka_topic_options& options) {
     text += paragraph("Keys are partitioned by murmur2, as in Kafka's Java client.");
   if (options.fetch_ignores_times)
     text += paragraph("Kafka's consumers get delayed and expired messages like any others.");
+  if (compaction_of(options))
+    text += paragraph(
+        "It is compacted: once every group has read them, a key's older messages are removed.");
   std::vector<std::string> configs;
   for (const auto& [name, value] : options.configs) {
     configs.push_back(printable(name, 128) + "=" + printable(value, 200));
-    if (name == "cleanup.policy" && value.find("compact") != std::string::npos)
-      text += paragraph("It is kept whole, not compacted: a key's older messages stay on disk.");
+    if (const auto* const expected = expected_compaction_value(name, value);
+        expected != nullptr && is_compacted(options))
+      text += paragraph("It is not compacted, because " + name + " must be " + expected + ".");
   }
   return text + (configs.empty() ? "" : paragraph("Kafka configs: " + joined(configs, " ")));
 }
@@ -112,8 +116,34 @@ status keep_existing(context& c, const topic_info& topic, const topic_request& r
   return status::done;
 }
 
-status create(context& c, const topic_settings& s) {
+/// Fills in what the command does not give.
+void take_settings(topic_request& request, topic_info of) {
+  const auto fill = [](auto& setting, auto value) {
+    if (!setting)
+      setting = value;
+  };
+  fill(request.partitions, static_cast<std::uint32_t>(of.partitions.size()));
+  fill(request.partitioner, of.kafka.partitioner);
+  fill(request.kafka.fetch_ignores_times, of.kafka.fetch_ignores_times);
+  expand_compact(request, of.retention);
+  request.kafka.configs.merge(of.kafka.configs);
+  fill(request.retention.keep, of.retention.keep);
+  fill(request.retention.age, of.retention.age);
+  fill(request.retention.bytes, of.retention.bytes);
+  fill(request.retention.trash, of.retention.trash);
+  if (request.kept.replicas > 0)
+    return;
+  request.kept.replicas = of.replicas;
+  request.kept.allow_single_replica |= of.replicas == 1;
+  fill(request.kept.min_in_sync, of.partitions.at(0).min_in_sync);
+}
+
+status create(context& c, topic_settings s) {
   client depot = c.connect();
+  if (!s.like.empty())
+    take_settings(s, depot.describe_topic(s.like));
+  s.partitions = std::max(s.partitions, 1U);
+  expand_compact(s);
   if (s.if_not_exists && !create_topic_if_missing(depot, s.name, s))
     return keep_existing(c, depot.describe_topic(s.name), s);
   if (!s.if_not_exists)
@@ -150,25 +180,45 @@ std::string placed_text(const topic_info& topic) {
            : "."));
 }
 
-status set(context& c, const topic_settings& s) {
-  if (s.other_partitions) {
-    const auto count = std::to_string(*s.other_partitions);
-    const auto other = s.name + "-" + count;
-    throw usage_error{
-        "The number of partitions cannot be changed, because it determines each key's partition. "
-        "Nothing was changed. Copy the messages to a new topic: `waybill topic create " +
-        other + " --partitions " + count + "`, then `waybill copy " + s.name + " " + other +
-        " --follow`."};
+std::string growth_text(const topic_info& topic) {
+  std::vector<std::string> counts;
+  for (const auto each : topic.earlier_counts)
+    counts.push_back(grouped(each));
+  if (counts.empty())
+    return {};
+  return paragraph("It has grown from " + joined(counts, " to ") + " to " +
+                   counted(topic.partitions.size(), "partition") + "." +
+                   (is_compacted(topic.kafka) ? " A key that has moved keeps its old value in its "
+                                                "old partition, where nothing supersedes it."
+                                              : ""));
+}
+
+std::string compaction_text(const topic_info& topic) {
+  compaction_info all;
+  for (const auto& p : topic.partitions) {
+    all.carried += p.compaction.carried;
+    all.removed += p.compaction.removed;
+    if (all.waits_for.empty() && !p.compaction.waits_for.empty())
+      all.waits_for = " In partition " + std::to_string(p.number) + " it waits for " +
+                      printable(p.compaction.waits_for, 200) + ".";
   }
+  if (!is_compacted(topic.kafka) && all.removed == 0)
+    return {};
+  return paragraph("Compaction has removed " + counted(all.removed, "message") + ", and carries " +
+                   grouped(all.carried) + "." + all.waits_for);
+}
+
+status set(context& c, const topic_settings& s) {
   if (s.is_empty())
-    throw usage_error{
-        "nothing to set: use --replicas, --keep, --retain-age, --retain-bytes, --trash, "
-        "--fetch-ignores-times or --kafka-config"};
+    throw usage_error{"nothing to set: use --partitions, --replicas, --compact, --keep, "
+                      "--retain-age, --retain-bytes, --trash, "
+                      "--fetch-ignores-times or --kafka-config"};
   client depot = c.connect();
   const auto now = change_topic(depot, s.name, s);
   const auto text = retention_text(now.retention) + taken_early(now);
   answer(c, changed_json(now),
-         "Topic " + s.name + " was updated.\n" + (s.kept.replicas > 0 ? placed_text(now) : "") +
+         "Topic " + s.name + " was updated.\n" + (s.growth.partitions > 0 ? growth_text(now) : "") +
+             (s.kept.replicas > 0 ? placed_text(now) : "") +
              (text.empty() ? "Messages are kept until every group has settled them.\n" : text) +
              trash_text(now.retention) + kafka_options_text(now.kafka));
   return status::done;
@@ -254,7 +304,8 @@ status describe(context& c, const topic_settings& s) {
                   : "") +
              (topic.local ? paragraph(on_local) : "") + retention_text(topic.retention) +
              taken_early(topic) + trash_text(topic.retention) + kafka_options_text(topic.kafka) +
-             transactions_text(topic) + "\n" + t.text() + details);
+             compaction_text(topic) + growth_text(topic) + transactions_text(topic) + "\n" +
+             t.text() + details);
   return status::done;
 }
 
@@ -291,14 +342,10 @@ constexpr const char* on_retention =
     "deleted, and `waybill audit` counts them.\n";
 
 void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topic_settings>& s) {
-  auto* change =
-      topic.add_subcommand("set", "Change a topic's replicas, retention and Kafka settings");
+  auto* change = topic.add_subcommand(
+      "set", "Change a topic's partitions, replicas, retention and Kafka settings");
   change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   add_arguments(*change, set_topic_arguments(*s));
-  change
-      ->add_option("-p,--partitions", s->other_partitions,
-                   "Cannot be changed: use `waybill copy` to move the messages to a new topic")
-      ->check(whole_number(partition_counts.low, partition_counts.high).check);
   change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
                  "Example: waybill topic set orders --replicas 3 --retain-age 30d");
   change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
@@ -317,6 +364,11 @@ void add_topic_commands(command_spec& app, context& c) {
       ->required()
       ->check(name_of_something());
   add_arguments(*make, create_topic_arguments(*s));
+  s->partitions = 0; // not given
+  make->add_option("--like", s->like,
+                   "Take the settings that are not given from this topic, except its durability")
+      ->type_name("TOPIC")
+      ->check(name_of_something());
   make->add_flag("--if-not-exists", s->if_not_exists,
                  "Succeed if it exists, and leave it unchanged");
   make->footer(std::string{"Nodes that are down, but have replicas of other topics, get their "

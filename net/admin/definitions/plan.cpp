@@ -59,7 +59,7 @@ std::string place_of(const char* list, std::size_t index) {
 sentences fixed_differences(const topic_definition& wanted, const topic_info& now) {
   sentences found;
   const auto& request = wanted.request;
-  if (wanted.has_partitions && request.partitions != now.partitions.size())
+  if (wanted.has_partitions && request.partitions < now.partitions.size())
     found.push_back("partitions: " + std::to_string(now.partitions.size()) + " -> " +
                     std::to_string(request.partitions));
   const auto least = now.partitions.empty() ? 0 : now.partitions.front().min_in_sync;
@@ -96,6 +96,13 @@ planned_change topic_update(topic_definition wanted, const topic_info& now) {
       (retention.trash && trash_duration(*retention.trash) <
                               trash_duration(now.retention.trash.value_or(default_trash))) ||
       (replicas != 0 && replicas < replicas_of(now));
+  if (wanted.has_partitions && wanted.request.partitions > now.partitions.size()) {
+    wanted.request.growth.partitions = wanted.request.partitions;
+    change.details.push_back("partitions: " + std::to_string(now.partitions.size()) + " -> " +
+                             std::to_string(wanted.request.partitions));
+  }
+  change.can_drop_messages |=
+      is_compacted(kafka_options_of(wanted.request)) && !is_compacted(now.kafka);
   auto count = replicas == 0 ? std::nullopt : std::optional{replicas};
   compare("replicas", count, std::optional{replicas_of(now)}, change.details);
   replicas = count.value_or(0);

@@ -86,21 +86,22 @@ WAYBILL_TABLE(partition_row, "PartitionRow",
                   WAYBILL_JSON(late, "*"),
                   WAYBILL_JSON(held_bytes, "held_bytes", held_bytes_help).or_null(),
               });
-WAYBILL_TABLE(
-    books_row, "BooksRow",
-    "The last audit of a partition: that of its worst replica, or else the newest. The "
-    "counters are absent if there are no books.",
-    {
-        WAYBILL_JSON(topic, "topic"),
-        WAYBILL_JSON(partition, "partition"),
-        WAYBILL_JSON(verdict, "verdict").one_of("differ unread unchecked balance"),
-        WAYBILL_JSON(checked, "checked").or_null(),
-        WAYBILL_JSON(node, "node", "The node whose replica was read").or_null(),
-        WAYBILL_JSON(books, "*").only("confirmed live dropped entries at transactions").or_absent(),
-        WAYBILL_JSON(faults, "faults"),
-        WAYBILL_JSON(groups, "groups"),
-        WAYBILL_JSON(late, "*"),
-    });
+WAYBILL_TABLE(books_row, "BooksRow",
+              "The last audit of a partition: that of its worst replica, or else the newest. The "
+              "counters are absent if there are no books.",
+              {
+                  WAYBILL_JSON(topic, "topic"),
+                  WAYBILL_JSON(partition, "partition"),
+                  WAYBILL_JSON(verdict, "verdict").one_of("differ unread unchecked balance"),
+                  WAYBILL_JSON(checked, "checked").or_null(),
+                  WAYBILL_JSON(node, "node", "The node whose replica was read").or_null(),
+                  WAYBILL_JSON(books, "*")
+                      .only("confirmed live dropped entries at transactions compaction")
+                      .or_absent(),
+                  WAYBILL_JSON(faults, "faults"),
+                  WAYBILL_JSON(groups, "groups"),
+                  WAYBILL_JSON(late, "*"),
+              });
 WAYBILL_TABLE(books_sum, "BooksSum", "Partitions by audit result",
               {
                   WAYBILL_JSON(differ, "differ"),

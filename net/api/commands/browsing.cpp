@@ -6,6 +6,7 @@
 #include "net/admin/browsing.hpp"
 #include "net/admin/duration.hpp"
 #include "net/admin/seeking.hpp"
+#include "net/admin/topics.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/commands/message_filter.hpp"
 #include "storage/model/time_merge.hpp"
@@ -40,7 +41,7 @@ public:
       expect_contents(c);
     c.by()->require({need::kind::read, topic_});
     const auto topic = c.depot().describe_topic(topic_);
-    partitioner_ = topic.kafka.partitioner;
+    topic_info_ = topic;
     read_from(topic);
     choose_partitions(topic);
     if (const auto after = c.text("after"))
@@ -240,8 +241,8 @@ private:
   /// partition, and do not wait for the others.
   bool is_next_known() {
     if (key_)
-      fill(partitions_[partition_of_key(*key_, static_cast<std::uint32_t>(partitions_.size()),
-                                        partitioner_)]);
+      for (const auto each : admin::partitions_of_key(topic_info_, *key_))
+        fill(partitions_[each % partitions_.size()]);
     while (const auto lacking = merge_.lacks())
       if (!fill(partitions_[*lacking]))
         return key_.has_value();
@@ -294,7 +295,7 @@ private:
   const call& c_;
   const std::string topic_ = c_.name("topic");
   const std::optional<std::string> key_ = c_.text("key");
-  key_partitioner partitioner_ = key_partitioner::fnv1a;
+  topic_info topic_info_;
   const std::string expression_ = expression_in(c_); ///< empty: none
   const message_filter filter_{c_};
   const std::chrono::steady_clock::time_point until_ =

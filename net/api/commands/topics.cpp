@@ -12,6 +12,7 @@ reply create_topic(call& c) {
   const auto name = c.name("topic");
   admin::topic_request request;
   c.read(admin::create_topic_arguments(request));
+  admin::expand_compact(request);
   const bool is_new = admin::create_topic_if_missing(c.depot(), name, request);
   const auto topic = c.depot().describe_topic(name);
   if (const auto other = admin::differences(request, topic); !is_new && !other.empty())
@@ -30,7 +31,8 @@ reply set_topic(call& c) {
   admin::topic_change change;
   c.read(admin::set_topic_arguments(change));
   if (change.is_empty())
-    throw bad_argument("nothing to set: give replicas, keep, retain_age, retain_bytes, trash, "
+    throw bad_argument("nothing to set: give partitions, replicas, compact, keep, retain_age, "
+                       "retain_bytes, trash, "
                        "fetch_ignores_times or kafka_configs");
   return admin::changed_json(admin::change_topic(c.depot(), c.name("topic"), change));
 }

@@ -317,17 +317,20 @@ std::string batch_at(const request_messages& messages, const std::vector<std::si
 
 result<std::vector<frontend::request_batch>> split_messages(const parsed_messages& messages,
                                                             frontend::request_placement placement) {
-  const auto [count, home, partitioner] = placement;
+  const auto [count, home, partitioner, later_count, stored] = placement;
   std::vector<frontend::request_batch> batches{{home}};
   std::map<std::uint32_t, std::size_t> found{{home, 0}};
   for (std::size_t position = 0; position < messages.content.all.size(); ++position) {
     const auto& m = messages.content.all[position];
     const auto partition =
         m.partition.value_or(m.key.empty() ? home : partition_of_key(m.key, count, partitioner));
-    if (partition >= count)
-      return failure{ec::unknown_partition,
-                     "topic \"" + messages.topic + "\" has partitions 0 to " +
-                         std::to_string(count - 1) + ", not " + std::to_string(partition)};
+    if (partition >= std::max(count, later_count))
+      return failure{ec::unknown_partition, "topic \"" + messages.topic +
+                                                "\" has partitions 0 to " +
+                                                std::to_string(std::max(count, later_count) - 1) +
+                                                ", not " + std::to_string(partition)};
+    if (partition >= count || (stored != nullptr && stored->contains(position)))
+      continue;
     const auto [at, is_new] = found.emplace(partition, batches.size());
     if (is_new)
       batches.push_back({partition});

@@ -247,6 +247,41 @@ void write_create_topics(writer& out, const admin_message& message) {
   out.end_struct();
 }
 
+admin_message read_create_partitions(reader& in) {
+  admin_message message;
+  for (auto left = in.count(); left > 0 && in.good(); --left) {
+    auto& topic = message.resources.emplace_back();
+    topic.name = in.text();
+    topic.partition_count = in.int32();
+    for (auto assigned = in.nullable_count().value_or(0); assigned > 0; --assigned) {
+      topic.outcome = {
+          error::invalid_replica_assignment,
+          "Waybill places replicas itself: give only the count, and use `waybill partition move`"};
+      for (auto replicas = in.count(); replicas > 0; --replicas)
+        in.int32();
+      in.end_struct();
+    }
+    in.end_struct();
+  }
+  in.int32(); // timeout
+  message.only_validates = in.boolean();
+  in.end_struct();
+  check_resources(message);
+  return message;
+}
+
+void write_create_partitions(writer& out, const admin_message& message) {
+  out.int32(0); // throttle time
+  out.count(message.resources.size());
+  for (const auto& topic : message.resources) {
+    out.text(topic.name);
+    out.code(topic.outcome.code);
+    out.text_or_null(topic.outcome.message);
+    out.end_struct();
+  }
+  out.end_struct();
+}
+
 admin_message read_delete_topics(reader& in) {
   admin_message message;
   for (auto left = in.count(); left > 0 && in.good(); --left) {

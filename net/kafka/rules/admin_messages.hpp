@@ -78,6 +78,8 @@ void write_create_topics(writer& out, const admin_message& message);
 
 [[nodiscard]] admin_message read_delete_topics(reader& in);
 void write_delete_topics(writer& out, const admin_message& message);
+[[nodiscard]] admin_message read_create_partitions(reader& in);
+void write_create_partitions(writer& out, const admin_message& message);
 
 [[nodiscard]] admin_message read_describe_configs(reader& in);
 void write_describe_configs(writer& out, const admin_message& message);

@@ -43,6 +43,7 @@ constexpr api_info api_table[]{
     {api::alter_configs, "AlterConfigs", 0, 2, 2},
     {api::describe_log_dirs, "DescribeLogDirs", 0, 4, 2, api_kind::listing},
     {api::sasl_authenticate, "SaslAuthenticate", 0, 2, 2, api_kind::opening},
+    {api::create_partitions, "CreatePartitions", 0, 3, 2},
     {api::delete_groups, "DeleteGroups", 0, 2, 2},
     {api::incremental_alter_configs, "IncrementalAlterConfigs", 0, 1, 1},
     {api::offset_delete, "OffsetDelete", 0, 0, never_flexible},

@@ -41,6 +41,7 @@ enum class api : std::int16_t {
   alter_configs = 33,
   describe_log_dirs = 35,
   sasl_authenticate = 36,
+  create_partitions = 37,
   delete_groups = 42,
   incremental_alter_configs = 44,
   offset_delete = 47,

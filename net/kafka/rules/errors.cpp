@@ -8,6 +8,7 @@ error error_of(ec code) {
   case ec::none:
     return error::none;
   case ec::not_leader:
+  case ec::partitions_changed:
   case ec::partition_offline:
     return error::not_leader_or_follower;
   case ec::disk_full:

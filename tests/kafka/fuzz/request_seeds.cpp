@@ -32,6 +32,7 @@ const std::map<api, std::string> request_shapes{
     {api::api_versions, "library 2.0 ;"},
     {api::create_topics, "[ orders 4 2 [ 4 [ 4 ; [ cleanup.policy compact,delete ; ; 4 1 ;"},
     {api::delete_topics, "[ orders 8 8 ; 4 ;"},
+    {api::create_partitions, "[ orders 4 [ [ 4 ; ; 4 1 ;"},
     {api::delete_records, "[ orders [ 4 8 ; ; 4 ;"},
     {api::init_producer_id, "- 4 8 2 ;"},
     {api::add_partitions_to_txn, "shop 8 2 [ orders [ 4 ; ;"},

@@ -56,6 +56,8 @@ private:
       return answer_describe_cluster(in_, out_, {});
     case api::create_topics:
       return write_create_topics(out_, configured(read_create_topics(in_)));
+    case api::create_partitions:
+      return write_create_partitions(out_, read_create_partitions(in_));
     case api::delete_topics:
       return write_delete_topics(out_, read_delete_topics(in_));
     case api::describe_configs:

@@ -67,6 +67,7 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &create_topic_with_request::call,
                                  &set_topic_request::call,
                                  &set_kafka_options_request::call,
+                                 &grow_topic_request::call,
                                  &list_topics_request::call,
                                  &describe_topic_request::call,
                                  &delete_topic_request::call,

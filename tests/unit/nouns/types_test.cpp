@@ -171,7 +171,7 @@ TEST_CASE("murmur2 gives a key the partition that Kafka's clients choose", "[nou
 
 TEST_CASE("the codes of errors have the names and numbers of the clients' contract", "[nouns]") {
   const auto enumerants = capnp::Schema::from<wire::ErrorCode>().getEnumerants();
-  REQUIRE(enumerants.size() == static_cast<unsigned>(ec::queue_full) + 1);
+  REQUIRE(enumerants.size() == static_cast<unsigned>(ec::partitions_changed) + 1);
   std::set<std::string_view> names;
   for (const auto enumerant : enumerants) {
     const auto code = static_cast<ec>(enumerant.getOrdinal());
@@ -183,9 +183,10 @@ TEST_CASE("the codes of errors have the names and numbers of the clients' contra
 }
 
 TEST_CASE("a retry is advised only where time or another node may cure the failure", "[nouns]") {
-  const std::set<ec> curable = {
-      ec::not_leader, ec::overloaded,  ec::storage_failed,    ec::stopping,         ec::timed_out,
-      ec::disk_full,  ec::unreachable, ec::partition_offline, ec::extension_failed, ec::queue_full};
+  const std::set<ec> curable = {ec::not_leader,  ec::overloaded,        ec::storage_failed,
+                                ec::stopping,    ec::timed_out,         ec::disk_full,
+                                ec::unreachable, ec::partition_offline, ec::extension_failed,
+                                ec::queue_full,  ec::partitions_changed};
   for (int number = 0; number < 256; ++number) {
     const auto code = static_cast<ec>(number);
     CAPTURE(number);

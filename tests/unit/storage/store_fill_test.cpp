@@ -99,6 +99,37 @@ void check_filled(store& filled, leader& from) {
   CHECK(encode_letters(letters_in(filled, from.partition())) == encode_letters(from.letters));
 }
 
+TEST_CASE("the pieces of a checkpoint stay, and a replica is not filled without them",
+          "[store][fill]") {
+  leader from;
+  const auto piece = from.log.next(0, 100, entry_kind::piece);
+  const auto replaced = from.log.next(0, 100, entry_kind::piece);
+  from.data.write({piece, replaced});
+  for (int i = 0; i < 20; ++i)
+    from.data.write({from.log.next(2, 2'000)});
+  auto& state = from.up_to.state;
+  state.at = from.log.last();
+  state.next_offset = from.log.next_offset();
+  state.last_stamp = from.log.all().back().stamped;
+  state.compaction.horizon = {10};
+  state.compaction.pieces = {{.offsets = {{0}, {10}}, .entry = piece.index}};
+  must(from.data->write_checkpoints(std::vector{std::pair{from.partition(), from.up_to}}));
+  from.data.reopen();
+  from.data.tidy_all();
+  CHECK(must(from.data->entry_at(from.partition(), piece.index)));
+  CHECK_FALSE(must(from.data->entry_at(from.partition(), replaced.index)));
+
+  from.dropped = must(from.data->dropped(from.partition()));
+  from.live = from.data.read_all(from.partition());
+  test::store_fixture store;
+  store.open();
+  auto lacking = from.up_to;
+  lacking.state.compaction.pieces.front().entry = replaced.index;
+  CHECK_FALSE(store->begin_filling(from.partition(), from.fresh, lacking, from.dropped));
+  from.fill_all(*store);
+  check_filled(*store, from);
+}
+
 TEST_CASE("a copy that was filled is its leader's, and goes on like any other", "[store][fill]") {
   // The log may end in a live entry, in a dropped range, or have lost its first one.
   const auto entries = GENERATE(57u, 60u, 61u);

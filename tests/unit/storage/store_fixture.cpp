@@ -19,12 +19,12 @@ temporary_directory::~temporary_directory() {
   std::filesystem::remove_all(path_, ignored);
 }
 
-entry log_maker::next(std::uint32_t messages, std::size_t bytes) {
+entry log_maker::next(std::uint32_t messages, std::size_t bytes, entry_kind otherwise) {
   entry e;
   e.partition = partition_;
   e.index = log_index{all_.size() + 1};
   e.written = written_;
-  e.kind = messages > 0 ? entry_kind::messages : entry_kind::delivery;
+  e.kind = messages > 0 ? entry_kind::messages : otherwise;
   e.first_offset = next_offset();
   e.message_count = messages;
   e.stamped = wall_time{std::chrono::milliseconds{1'000'000 + all_.size()}};

@@ -42,8 +42,9 @@ private:
 class log_maker {
 public:
   explicit log_maker(partition_id partition) : partition_{partition} {}
-  /// The next entry, with so many messages and bytes; without messages it is of kind `delivery`.
-  entry next(std::uint32_t messages = 1, std::size_t bytes = 100);
+  /// The next entry, with so many messages and bytes; without messages its kind is `otherwise`.
+  entry next(std::uint32_t messages = 1, std::size_t bytes = 100,
+             entry_kind otherwise = entry_kind::delivery);
   std::vector<entry> next_many(std::size_t count, std::uint32_t messages = 1,
                                std::size_t bytes = 100);
   /// Goes on after an entry that was made before, in the next epoch.

@@ -36,6 +36,7 @@ const fates = [
   "skipped",
   "dropped_unread",
   "filtered",
+  "compacted",
   "undecided",
   "rolled_back",
 ] as const;
@@ -67,7 +68,19 @@ function TransactionEquation({ of }: { of: Schema["TransactionTotals"] }) {
   );
 }
 
-function Equations({ row: { confirmed, live = 0, dropped = 0, transactions, groups, faults } }: { row: Row }) {
+function CompactionEquation({ of }: { of: Schema["CompactionBooks"] }) {
+  const { covered, carried, superseded, tombstones } = of;
+  const other = of.invisible + of.released;
+  return (
+    <p class="quiet">
+      compacted {number(covered)} {covered === carried + superseded + tombstones + other ? "=" : "≠"} carried{" "}
+      {number(carried)} + superseded {number(superseded)} + tombstones {number(tombstones)} + other {number(other)}
+    </p>
+  );
+}
+
+function Equations({ row }: { row: Row }) {
+  const { confirmed, live = 0, dropped = 0, transactions, compaction, groups, faults } = row;
   return (
     <>
       {confirmed === undefined ? (
@@ -80,6 +93,7 @@ function Equations({ row: { confirmed, live = 0, dropped = 0, transactions, grou
         </>
       )}
       {transactions && transactions.prepared > 0 && <TransactionEquation of={transactions} />}
+      {compaction && compaction.covered > 0 && <CompactionEquation of={compaction} />}
       {groups.map((books) => (
         <GroupEquation books={books} />
       ))}

@@ -70,12 +70,18 @@ const columns: Column<Partition>[] = [
 function Settings({ row }: { row: Schema["TopicRow"] }) {
   const { topic, retention } = row;
   const configs = Object.entries(row.kafka_configs).map(([name, value]) => `${name}=${value}`);
-  const change = ({ replicas, times, ...rest }: Entered) =>
+  const change = ({ partitions, replicas, compact, times, ...rest }: Entered) =>
     send(
       "patch",
       "/v1/topics/{topic}",
       { topic },
-      { replicas: numberIn(replicas), fetch_ignores_times: times ? times === "ignore" : undefined, ...rest },
+      {
+        partitions: numberIn(partitions),
+        replicas: numberIn(replicas),
+        compact: compact ? compact === "on" : undefined,
+        fetch_ignores_times: times ? times === "ignore" : undefined,
+        ...rest,
+      },
     );
   const action = (
     <Action
@@ -86,11 +92,13 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
       run={change}
     >
       <p>An empty field keeps its value, and 0 turns a limit off. The maximums also delete unconsumed messages.</p>
+      <Field label="Partitions: can only grow" name="partitions" type="number" min={row.partitions} />
       <Field label="Replicas" name="replicas" type="number" min={1} />
       <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
       <Field label="Maximum age" name="retain_age" placeholder="such as 30d" />
       <Field label="Maximum size of each partition" name="retain_bytes" placeholder="such as 10GB" />
       <Field label="Keep what is discarded in the trash for" name="trash" placeholder="such as 12h, or default" />
+      <SelectField label="Compaction: remove a key’s older messages for good" name="compact" of={["", "on", "off"]} />
       <SelectField label="Delays and expiry, for Kafka’s consumers" name="times" of={["", "apply", "ignore"]} />
     </Action>
   );
@@ -103,7 +111,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
           Partitioner: row.partitioner,
           "Kafka’s consumers": row.fetch_ignores_times && "ignore delays and expiry",
           "Kafka configs": configs.length > 0 && <Foreign text={configs.join(" ")} most={4096} />,
-          Compaction: !!row.kafka_configs["cleanup.policy"]?.includes("compact") && "none: the topic is kept whole",
+          Compaction: !!row.kafka_configs["cleanup.policy"]?.includes("compact") && "keeps each key’s last message",
           "Consumed messages are deleted":
             retention.keep_ms > 0
               ? `when they are ${span(retention.keep_ms)} old`

@@ -1,0 +1,36 @@
+// What the leader of an added partition asks of its parent. Plain values.
+// Source: docs/internals/growth.md.
+#pragma once
+
+#include "storage/model/records.hpp"
+
+namespace waybill {
+
+/// It can safely be repeated.
+struct parent_request {
+  count_history counts{}; ///< up to the child's birth
+  milliseconds grace{};
+  std::vector<std::string> gated{}; ///< the groups that wait; none: the child is not born yet
+};
+
+struct inherited_group {
+  std::string name{};
+  group_policy policy{};
+};
+
+/// Why an ordered group gets nothing from an added partition yet.
+struct closed_gate {
+  std::string group{};
+  std::uint32_t partition = 0;
+  /// The first that it has to settle there. None: the grace period lasts, or the group is missing.
+  std::optional<message_offset> message{};
+};
+
+/// The parent's split is committed.
+struct parent_response {
+  log_index index{};                     ///< at or after the split
+  std::vector<inherited_group> groups{}; ///< for a birth
+  std::vector<closed_gate> closed{};     ///< of the gated groups
+};
+
+} // namespace waybill
