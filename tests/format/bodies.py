@@ -53,6 +53,8 @@ def check_body(e: Entry) -> None:
         check_history(Capnp(e.body), e)
     elif e.kind == 11:
         check_decision(Capnp(e.body), e)
+    elif e.kind == 13:
+        check_piece(Capnp(e.body), e)
     elif e.kind != 1:
         Capnp(e.body)
     if batch:
@@ -93,6 +95,28 @@ def check_decision(record: Capnp, e: Entry) -> None:
 
 def offsets_of(record: Capnp, offset_range: Any) -> range:
     return range(record.integer(offset_range, 0), record.integer(offset_range, 8))
+
+
+def check_piece(record: Capnp, e: Entry) -> None:
+    """Section 5: its runs ascend within its range, and have as many messages as it counts."""
+    summary = record.pointer(record.root(), 0)
+    covered, tally = offsets_of(record, record.pointer(summary, 0)), record.pointer(summary, 1)
+    runs = Capnp(plain_batch(record.data(record.pointer(record.root(), 2))))
+    end, count = covered.start, 0
+    for each in runs.structs(runs.pointer(runs.root(), 0)):
+        offsets, batch = offsets_of(runs, runs.pointer(each, 0)), Capnp(runs.data(runs.pointer(each, 2)))
+        if offsets.start < end or len(batch.structs(batch.pointer(batch.root(), 0))) != len(offsets):
+            raise ValueError("a run of a piece is out of order, or lacks messages")
+        end, count = offsets.stop, count + len(offsets)
+    if not end <= covered.stop <= e.first_offset or count != (record.integer(tally, 0) if tally else 0):
+        raise ValueError("a piece carries other messages than it says")
+
+
+def pieces_of(state: Capnp) -> dict[int, range]:
+    """Section 7: the offsets that a checkpoint's pieces cover, by the indexes of their entries."""
+    table = state.pointer(state.root(), 17)
+    return {state.integer(each, 24): offsets_of(state, state.pointer(each, 0))
+            for each in state.structs(table and state.pointer(table, 0))}
 
 
 def check_pages(state: Capnp, table: Any) -> None:

@@ -6,7 +6,7 @@ import xxhash  # type: ignore
 
 HEADER = 88
 KINDS = {1: "epoch start", 2: "messages", 3: "delivery", 4: "group", 5: "producer", 6: "redrive",
-         7: "retention", 8: "transfer", 9: "history", 10: "prepared", 11: "decision"}
+         7: "retention", 8: "transfer", 9: "history", 10: "prepared", 11: "decision", 12: "growth", 13: "piece"}
 Hash = tuple[int, int]  # high, low
 Partition = tuple[int, int]  # topic id, number
 

@@ -23,7 +23,7 @@ import plyvel
 
 sys.dont_write_bytecode = True
 import segments  # noqa: E402  (beside this file)
-from bodies import ROLLBACK_PAGES, check_body, check_transactions  # noqa: E402
+from bodies import ROLLBACK_PAGES, check_body, check_transactions, pieces_of  # noqa: E402
 from entries import read_entry, xxh3  # noqa: E402
 from flat_array import Capnp  # noqa: E402
 from segments import Record  # noqa: E402
@@ -315,7 +315,7 @@ def sum_of(first, end):
     return mixed(end) - mixed(first)
 
 
-def read_checkpoint(reader):
+def read_checkpoint(reader, log=None):
     """The position, the next offset, messages confirmed, the groups' names, what is under way, what was
     skipped, and the epochs with their first indexes; the sum of all messages, or None; and whether the partition
     is closed."""
@@ -326,6 +326,11 @@ def read_checkpoint(reader):
         needed.append((first, end))
     record = Capnp(reader.rest())
     root = record.root()
+    if pieces := pieces_of(record):
+        if log is not None and (missing := pieces.keys() - {e.index for e in log if e.kind == 13}):
+            fault(f"the pieces in the entries {sorted(missing)} are missing")
+        horizon = max(each.stop for each in pieces.values())
+        needed.append((0, next((b for a, b in needed if a <= horizon < b), horizon)))
     at = record.pointer(root, 0)
     place = [record.integer(at, 8 * i) for i in range(4)] if at else [0] * 4
     groups, under_way, skipped = [], [], []
@@ -402,7 +407,7 @@ def read_partition(id, copy, logs, state, say):
     gone, ranges = read_dropped(state["d"].get(id))
     last, epoch, digest, live, total = follow_chain(name, logs[id], ranges)
     place, next_offset, confirmed, groups, under_way, skipped, epochs, confirmed_sum, closed = (
-        read_checkpoint(state["k"][id]) if id in state["k"] else ([0] * 4, 0, 0, [], [], [], [], None, False))
+        read_checkpoint(state["k"][id], logs[id]) if id in state["k"] else ([0] * 4, 0, 0, [], [], [], [], None, False))
     periods = closed_between(logs[id], 0 if not ranges else place[0], closed and bool(ranges))
     if any(e.messages and first < e.index < end for e in logs[id] for first, end in periods):
         fault(f"{name}: a message lies behind the closing")

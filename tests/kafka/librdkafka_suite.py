@@ -10,6 +10,7 @@ import argparse
 import ctypes
 import os
 import re
+import shlex
 import subprocess
 import sys
 import time
@@ -21,6 +22,7 @@ from pathlib import Path
 from confluent_kafka.admin import AdminClient  # type: ignore[import]
 
 sys.dont_write_bytecode = True
+from real_kafka import ZOOKEEPER_JAR, cached_jars  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster import a_cluster  # noqa: E402
 from support.fetching import Pin, cached_npm, step  # noqa: E402
@@ -35,6 +37,7 @@ SPLIT = {"0081_admin": r"^ +(do_test_(?!apis)\w+)\(", "0113_cooperative_rebalanc
 ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions", "0103_transactions")
 WITH_LOGIN = ("0135", "0142")  # without one they skip themselves
 WITH_MARKERS = ("0061", "0103", "0137")  # their last cases count the offsets that ends of transactions take
+WITH_SCRIPT = ("0045", "0077")  # they call kafka-topics.sh
 TIMEOUT = 1200  # seconds; the tests have shorter ones of their own
 CLONE_NEWNET = 0x40000000
 
@@ -55,6 +58,15 @@ def build(cache: Path) -> Path:
              "-DRDKAFKA_BUILD_EXAMPLES=OFF", "-DWITH_CURL=OFF")
         subprocess.run(["ninja", "-C", source / "build", "test-runner"], check=True)
     return source
+
+
+def write_topics_script(cache: Path, source: Path) -> None:
+    """It runs Kafka's own command."""
+    script = source / "build" / "bin" / "kafka-topics.sh"
+    script.parent.mkdir(exist_ok=True)
+    classes = shlex.quote(f"{cached_jars(cache)}/*:{ZOOKEEPER_JAR}")
+    script.write_text(f'#!/bin/sh\nexec java -XX:TieredStopAtLevel=1 -cp {classes} kafka.admin.TopicCommand "$@"\n')
+    script.chmod(0o755)
 
 
 def list_runs(source: Path) -> list[Run]:
@@ -99,6 +111,8 @@ def execute(run: Run, source: Path, cluster: Cluster, logs: Path) -> dict[str, t
     """@returns PASSED, SKIPPED or FAILED, and the log, by the tests' names"""
     environment = {"PATH": os.environ["PATH"], "RDKAFKA_TEST_CONF": str(cluster.work / "test.conf"), "TESTS": run.tests[0][:4],
                    **({"SUBTESTS": f"{run.case}:"} if run.case else {})}
+    if run.tests[0].startswith(WITH_SCRIPT):
+        environment |= {"KAFKA_PATH": str(source / "build"), "BROKERS": cluster.kafka}
     log, began = logs / f"{names_of(run)[0]}.log", time.monotonic()
     with open(log, "wb") as output:
         subprocess.run(["timeout", "-sKILL", str(TIMEOUT), source / "build" / "tests" / "test-runner", "-L", "-V", KAFKA_VERSION,
@@ -147,6 +161,7 @@ def main() -> None:
     options = parser.parse_args()
     source, logs = build(options.cache), options.cache / "librdkafka-logs"
     logs.mkdir(exist_ok=True)
+    write_topics_script(options.cache, source)
     runs = [run for run in list_runs(source) if any(text in name for text in options.only for name in names_of(run))]
     must("some test is selected", runs)
     must("a network namespace can be made, which needs root", ctypes.CDLL(None).unshare(CLONE_NEWNET) == 0)

@@ -46,7 +46,7 @@ def sets_options(cluster: Cluster) -> None:
     cluster.call("topic", "set", "prices", "--retain-bytes", "1GB")
     check_topic(cluster, "after other changes")
     said = in_one_line(cluster.call("topic", "describe", "prices"))
-    must("its description says that it is not compacted", "kept whole" in said and "murmur2" in said, said)
+    must("its description says that it is compacted", "It is compacted" in said and "murmur2" in said, said)
     until("every node lists them", lambda: sum(map(has_options, listed_everywhere(cluster, "/v1/topics"))) == 3)
 
 

@@ -40,6 +40,11 @@ waybill_long_run(simulation_metadata HOURS 12 PROGRAMS waybill-simulate-metadata
   COMMAND waybill-simulate-metadata --seed ${seed} --histories 1000000)
 waybill_long_run(simulation_transactions HOURS 1 PROGRAMS waybill-simulate-transactions
   COMMAND waybill-simulate-transactions --seed ${seed} --histories 100000)
+waybill_long_run(simulation_topics HOURS 1 PROGRAMS waybill-simulate-topics
+  COMMAND waybill-simulate-topics --seed ${seed} --histories 100000)
+waybill_long_run(compacted_table HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/system/compacted_table_test.py --bin ${apps} --updates 10000000 --keys 100000
+          --generation-mib 256)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
 waybill_long_run(model HOURS 4 PROGRAMS waybilld waybill
@@ -55,6 +60,9 @@ waybill_long_run(kafka_suite HOURS 2 PROGRAMS waybilld waybill
   COMMAND ${tests}/kafka/librdkafka_suite.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(kafka_comparison HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/kafka/comparison_test.py --bin ${apps} --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
+waybill_long_run(kafka_compaction HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/kafka/compaction_comparison_test.py --bin ${apps}
+          --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(kafka_real_transactions HOURS 1 PROGRAMS waybill
   COMMAND ${tests}/kafka/transaction_clients_test.py --cache ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(orders HOURS 2 PROGRAMS waybilld waybill order_service payment

@@ -30,15 +30,17 @@ class Finding(Exception):
 class Message:
     number: int  # in the order of sending; the body begins with it
     sent_at: float
-    lane: str = ""  # the messages of one lane have one key, and are in one partition
+    lane: str = ""  # the messages of one lane have one key, and are in one partition while the topic does not grow
     size: int = 0
     tag: str = ""
     expires_at: float = math.inf  # at the earliest
     state: str = UNCONFIRMED
     receipt: str = ""
-    has_key: bool = False
     in_turn: bool = True  # nothing lets later messages pass it
     may_repeat: bool = False  # the log may have it twice
+    key: str = ""
+    partitions: int = 1  # of its topic when it was sent
+    may_come_late: bool = False  # the log may have it behind later ones
 
 
 @dataclasses.dataclass
@@ -87,6 +89,8 @@ class Topic:
     arguments: Settings = dataclasses.field(default_factory=dict)
     is_exclusive: bool = False
     keeps: bool = False
+    has_grown: bool = False
+    was_compacted: bool = False
     retain_age: float = math.inf
     messages: list[Message] = dataclasses.field(default_factory=list)
     groups: dict[str, Group] = dataclasses.field(default_factory=dict)
@@ -106,15 +110,27 @@ class Topic:
 
     def add(self, message: Message) -> None:
         self.messages.append(message)
+        message.partitions = self.partitions
         waiting = [self.unread] * (not self.kind and not self.broadcast) + [self.kept] * self.keeps
         for group in [*self.groups.values(), *waiting]:
             group.debts[message.number] = Debt(message, may_be_gone=group is self.groups.get(self.broadcast))
+
+    def grow(self, partitions: int) -> None:
+        for message in self.messages:
+            message.in_turn &= partitions % self.partitions == 0
+        self.partitions, self.has_grown = partitions, True
+
+    def superseded(self) -> set[int]:
+        """What compaction may have removed. It excuses no debt, because it waits for every group."""
+        keyed = [each for each in self.messages if each.key and each.state not in (UNDECIDED, ROLLED_BACK) and self.was_compacted]
+        return {each.number for each in keyed for other in keyed if other is not each and other.key == each.key
+                and (other.number > each.number or other.may_come_late or other.state == UNCONFIRMED)}
 
     def for_new_groups(self) -> list[Message]:
         """consuming.md, "Where a new group starts". `ever_dead` must be up to date."""
         numbers = {number for group in self.everybody() for number, debt in group.debts.items()
                    if not debt.may_be_gone and all(each.startswith("seek") for each in debt.excuses)}
-        numbers -= self.ever_dead
+        numbers -= self.ever_dead | self.superseded()
         return [each for each in self.messages if each.number in numbers and each.expires_at > each.sent_at + LASTING]
 
     def create_group(self, name: str) -> None:
@@ -172,10 +188,11 @@ class Topic:
         for message in self.messages:
             message.in_turn = False
 
-    def replay(self) -> None:
+    def replay(self, from_trash: bool = False) -> None:
         """Messages may come again from now on, and out of turn."""
         for message in self.messages:
             message.in_turn, message.may_repeat = False, True
+            message.may_come_late |= from_trash
         for group in self.groups.values():
             group.is_jumbled = True
 
@@ -192,10 +209,11 @@ class Topic:
         """One consumer's first attempts keep the order of a lane, and so does all that an ordered group gets of a key."""
         group = self.groups.get(name, Group())
         in_turn = {each.number: each for each in self.messages if each.in_turn and each.state == CONFIRMED}
-        of_consumer: dict[str, int] = {}
+        of_consumer: dict[int, dict[str, int]] = {}  # by the topic's count
         for number, is_first in deliveries:
             if message := in_turn.pop(number, None):
-                for last in [of_consumer] * is_first + [group.last_of_lane] * (group.ordered and message.has_key):
+                of_partition = of_consumer.setdefault(message.partitions, {})
+                for last in [of_partition] * is_first + [group.last_of_lane] * (group.ordered and bool(message.key)):
                     if number < last.get(message.lane, 0):
                         raise Finding("disordered", f"{self.name}/{name} got message {number} after {last[message.lane]}")
                     last[message.lane] = number

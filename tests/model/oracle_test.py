@@ -31,6 +31,24 @@ class Case(unittest.TestCase):
 
 
 class Groups(Case):
+    def test_compaction_spares_only_new_groups_the_older_messages_of_a_key(self) -> None:
+        topic = self.topic("old")
+        topic.was_compacted = True
+        self.publish(topic, 2, key="a")
+        self.publish(topic, 1, ROLLED_BACK, key="a")
+        self.publish(topic, 2)
+        topic.create_group("new")
+        self.assertEqual((self.owed("orders/old"), self.owed("orders/new")), ([1, 2, 4, 5], [2, 4, 5]))
+
+    def test_only_an_ordered_group_keeps_the_order_of_a_key_across_a_growth(self) -> None:
+        topic = self.topic("plain", "ordered")
+        topic.groups["ordered"].ordered = True
+        self.publish(topic, 1, key="a")
+        topic.grow(2)
+        self.publish(topic, 1, key="a")
+        topic.check_order("plain", [(2, True), (1, True)])
+        self.assertRaises(Finding, topic.check_order, "ordered", [(2, True), (1, True)])
+
     def test_a_confirmed_message_is_owed_until_it_is_acknowledged(self) -> None:
         topic = self.topic("a", "b")
         self.publish(topic, 3)

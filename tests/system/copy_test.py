@@ -224,8 +224,7 @@ def a_purge_is_undone_from_a_copy_of_the_directory(main: Side, binaries: pathlib
 
 def mistakes_are_named(side: Side) -> None:
     for words, status, part in ((["copy", "mails", "mails"], 2, "the same topic"),
-                                (["copy", "mails", "nowhere"], 1, "Target"),
-                                (["topic", "set", "mails", "--partitions", "8"], 2, "waybill copy mails mails-8")):
+                                (["copy", "mails", "nowhere"], 1, "Target")):
         found, said = side.cli.try_call(*words)
         must(f"{words} says `{part}`", found == status and part in programs.in_one_line(said), (found, said))
     must("the help of import has no pipe from consume", "waybill consume" not in side.cli.call("import", "--help"))

@@ -75,6 +75,24 @@ def upgrade_single_node(binaries: pathlib.Path, previous: pathlib.Path | None, r
     say(f"a single node: version and format {release.versions} until finalize, then {CURRENT.versions}")
 
 
+def compaction_begins(binaries: pathlib.Path, release: Release, work: pathlib.Path) -> None:
+    data = shutil.copytree(release.sample("single") / "node", work / "compacted")
+    with single_node(binaries, data, "--partitions.retention-interval=100ms") as (_, at):
+        def removed() -> int:
+            return int(at.cli.objects("topic", "describe", "table")[0]["partitions"][0]["compaction"]["removed"])
+
+        at.cli.call("topic", "create", "table", "--compact", "--kafka-config=max.compaction.lag.ms=1")
+        at.cli.call("publish", "table", "--key=a", lines="123")
+        status, said = at.cli.try_call("topic", "set", "table", "--partitions=2")
+        must("no topic grows yet", status != 0 and "finalize" in said, said)
+        status, said = at.cli.try_call("cluster", "finalize")
+        must("it names the compacted topic, and asks", status != 0 and "table" in said and "--yes" in said, said)
+        must("until then the topic is whole", versions(at.cli) == [release.versions] and removed() == 0)
+        at.cli.call("cluster", "finalize", "--yes")
+        until("it shrinks", lambda: removed() == 2)
+    say("compaction begins at finalize, after a question")
+
+
 def policies_are_converted(binaries: pathlib.Path, previous: pathlib.Path | None, release: Release,
                            work: pathlib.Path) -> None:
     data = shutil.copytree(release.sample("single") / "node", work / "policies")
@@ -312,6 +330,7 @@ def main() -> None:
         upgrade_single_node(options.bin, options.previous, release, work)
         if release.has_kafka:
             policies_are_converted(options.bin, options.previous, release, work)
+            compaction_begins(options.bin, release, work)
         cluster = Cluster(options.bin, work / "cluster")
         stack.callback(cluster.end_if_alive, signal.SIGTERM)
         upgrade(cluster, options.bin, options.previous, release, stack)

@@ -80,4 +80,4 @@ NODE = Choice(0, 1, 2)
 GROUP = Hint(topics=["billing"] * 2, queues=["queue"] * 3, groups=["shipping"], kafka=["reports"],
              copy=["mirroring"] * 3)
 
-from steps import administering, backing_up, consuming, declaring, failing, publishing, transacting  # noqa: E402, F401
+from steps import administering, backing_up, consuming, declaring, failing, publishing, reshaping, transacting  # noqa: E402, F401

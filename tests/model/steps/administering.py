@@ -57,9 +57,9 @@ def undo_purge(world: World, topic: Topic, group: str = "billing") -> bool:
     if not knows(topic, group) or not topic.purged(group):
         return False
     world.stop_clients(topic, group)
-    topic.replay()
+    topic.replay(from_trash=True)
     is_done = world.command("trash", "restore", topic.name, "--group", group,
-                            refusals=(*MISSING, "not_found", "failed", "limit_reached"))
+                            refusals=(*MISSING, "not_found", "failed", "limit_reached", "rejected"))
     if is_done:
         topic.undo_purge(group)
     return is_done
@@ -75,9 +75,11 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
         return False
     world.apply_settings()
     if undo:
-        topic.replay()
+        topic.replay(from_trash=True)
         words = "trash", "restore", topic.name, "--group", group
-        if not world.command(*words, refusals=(*MISSING, "not_found", "limit_reached")):
+        if not world.command(*words, refusals=(*MISSING, "not_found", "limit_reached", "rejected")):
+            if topic.was_compacted:
+                world.command("topic", "set", topic.name, "--compact=false")  # as `rejected` advises
             set_group(world, topic, group, "--max-length=none")  # as `limit_reached` advises
             world.command(*words, refusals=(*MISSING, "not_found"))
         set_group(world, topic, group)  # an empty one does not go to the trash

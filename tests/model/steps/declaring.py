@@ -182,6 +182,7 @@ def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
     world.apply_settings()
     topic.retain_age = math.inf
     if not how.startswith("--"):
+        topic.was_compacted |= "compact" in how
         world.insist(lambda: kafka_api.alter_topic(world.address("kafka"), topic.name, dict([how.split("=")])))
         world.meet("kafka", topic.name)
     world.note_dead_letters(topic)

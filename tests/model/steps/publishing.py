@@ -29,10 +29,11 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
         via = "http"
     now = time.time()
     is_retried = via == "kafka" and defaults
-    lane = key if topic.partitions == 1 else f"{key} {via == 'kafka'}"  # librdkafka has its own hash
-    in_turn = bool(key or topic.partitions == 1) and not (delay or prepare or priority or is_retried)
-    messages = [Message(next(world.counter), now, lane, LARGE if large else 8, tag, now + (ttl or math.inf), has_key=bool(key),
-                        in_turn=in_turn, may_repeat=is_retried) for _ in range(count)]
+    lane = key if topic.partitions == 1 or via != "kafka" else f"{key} kafka"  # librdkafka has its own hash
+    may_miss_growth = topic.has_grown and world.is_faulty and via in ("amqp", "kafka")
+    in_turn = bool(key or topic.partitions == 1) and not (delay or prepare or priority or is_retried or may_miss_growth)
+    messages = [Message(next(world.counter), now, lane, LARGE if large else 8, tag, now + (ttl or math.inf), key=key,
+                        in_turn=in_turn, may_repeat=is_retried, may_come_late=is_retried) for _ in range(count)]
     if priority:
         for earlier in topic.messages:
             earlier.in_turn = False

@@ -1,0 +1,42 @@
+"""Steps that add partitions to a topic, and compact it."""
+import time
+
+from oracle import Topic
+from steps import Choice, Hint, step
+from steps.consuming import consume
+from steps.publishing import publish
+from world import World
+
+PARTITIONS_MAX = 12
+EAGER = ["--kafka-config=max.compaction.lag.ms=1", "--kafka-config=delete.retention.ms=0"]
+PASS = 0.5  # seconds
+
+
+@step("growth", weight=4, after="publish", most=3, factor=Choice(2, 2, 3), breaks_order=Hint(False, False, False, True))
+def grow(world: World, topic: Topic, factor: int = 2, breaks_order: bool = False) -> bool:
+    count = topic.partitions + 1 if breaks_order else topic.partitions * factor
+    if topic.kind or count > PARTITIONS_MAX:
+        return False
+    if not world.command("topic", "set", topic.name, "--partitions", count, "--grace=1s", *["--break-order"] * breaks_order):
+        return False
+    topic.grow(count)
+    return True
+
+
+@step("compaction", weight=4, after="publish", most=4, wanted=Hint(True, True, True, False), catches_up=Hint(True, False))
+def compact(world: World, topic: Topic, wanted: bool = True, catches_up: bool = False) -> bool:
+    """Groups hold a pass back, so with `catches_up` they first read what they can."""
+    if topic.kind:
+        return False
+    topic.was_compacted = True
+    if not world.command("topic", "set", topic.name, *(["--compact", *EAGER] if wanted else ["--compact=false"])) or not wanted:
+        return False
+    world.note_dead_letters(topic)
+    topic.keep(True)
+    publish(world, topic, count=3, key="a")
+    for group in [each for each in topic.groups if catches_up and each != topic.broadcast]:
+        consume(world, topic, group, "http")
+    time.sleep(PASS)
+    described: list[dict] = []
+    world.insist(lambda: described.extend(world.native().call("topic", "describe", topic.name)[0]["partitions"]))
+    return any(each["compaction"]["removed"] for each in described)
