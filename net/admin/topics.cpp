@@ -126,17 +126,25 @@ std::vector<std::uint32_t> partitions_of_key(const topic_info& topic, std::strin
   return found;
 }
 
+/// What cannot be undone comes last, since any step may be refused.
 topic_info change_topic(admin_api& depot, const std::string& name, topic_change change) {
+  const bool compacts = change.compact.value_or(false);
   if (change.compact)
     expand_compact(change, depot.describe_topic(name).retention);
-  if (change.growth.partitions > 0)
-    depot.grow_topic(name, change.growth);
-  if (change.sets_kafka_options())
+  if (auto trial = change.growth; trial.partitions > 0) {
+    trial.dry_run = true;
+    depot.grow_topic(name, trial);
+  }
+  if (change.sets_kafka_options() && !compacts)
     depot.set_kafka_options(name, change.kafka);
   if (change.kept.replicas > 0)
     depot.set_replicas(name, change.kept.replicas, change.kept.allow_single_replica);
   if (change.sets_retention())
     depot.set_topic(name, change.retention);
+  if (compacts)
+    depot.set_kafka_options(name, change.kafka);
+  if (change.growth.partitions > 0)
+    depot.grow_topic(name, change.growth);
   return depot.describe_topic(name);
 }
 

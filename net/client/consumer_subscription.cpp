@@ -411,6 +411,7 @@ void consumer::impl::take_chunk(wire::Chunk::Reader chunk, std::vector<queued>& 
     return;
   }
   const auto now = steady_clock::now();
+  partitions_ = std::max(partitions_, chunk.getPartition() + 1); // the topic may have grown
   const partition_id source{topic_id{chunk.getTopicId()}, chunk.getPartition()};
   const entry_origin origin{epoch{chunk.getEpoch()}, chunk.getEpochMark(), chunk.getRedriven()};
   const auto log = std::make_shared<const std::string>(log_name(source, origin));

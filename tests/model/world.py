@@ -119,6 +119,10 @@ class World:
     def command(self, *words: object, refusals: Iterable[str] = MISSING, timeout: int = 5) -> bool:
         return self.insist(lambda: self.native().call(*words, timeout=timeout), refusals)
 
+    def doubts_settings(self) -> bool:
+        """A restored cluster refuses some changes of a topic for longer than a run lasts."""
+        return self.was_restored and ZOOKEEPER in self.cluster.processes
+
     def roll_back_transactions(self) -> None:
         with contextlib.suppress(Refused):
             for each in self.native().call("transaction", "list") if self.has_transactions else ():

@@ -35,9 +35,9 @@ def check_size(cluster: Cluster, node: str, live: int, generation: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--bin", type=Path, required=True, help="the build's apps folder")
-    parser.add_argument("--updates", type=int, default=200_000)
-    parser.add_argument("--keys", type=int, default=10_000)
-    parser.add_argument("--generation-mib", type=int, default=16)
+    parser.add_argument("--updates", type=int, default=300_000)
+    parser.add_argument("--keys", type=int, default=40_000)
+    parser.add_argument("--generation-mib", type=int, default=4)
     options = parser.parse_args()
     with a_cluster(options.bin, 3, f"--storage.generation-bytes={options.generation_mib}MiB",
                    f"--memory.bytes-max={MEMORY_MIB}MiB", "--storage.history-bytes=0") as cluster:

@@ -118,7 +118,9 @@ def changes(broker: Broker) -> None:
     before = broker.export()
     new = {"topic": "new"}
     (broker.work / "short.password").write_text("secret")
-    for wrong, words in (({"topic": "orders", "partitions": 1}, "`topics[1]`: topic orders exists, and this cannot be changed"),
+    for wrong, words in (({"topic": "orders", "partitions": 1}, "the next valid count is"),
+                         ({"topic": "orders", "partitioner": "murmur2"},
+                          "`topics[1]`: topic orders exists, and this cannot be changed"),
                          ({"topic": "orders", "compact": True}, "--yes"),
                          ({"topic": "orders", "retain_age": "1d"}, "--yes"), ({"topic": "mail", "keep": "1m"}, "--yes"),
                          ({"topic": "orders", "retain_bytes": "1GB"}, "--yes"), ({"topic": "x", "replicas": 3}, "single node"),

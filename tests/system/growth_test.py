@@ -65,6 +65,7 @@ def a_wrong_count_is_refused(node: Node) -> None:
     for topic, count, words in ("counts", 1, " 4"), ("counts", 5, " 6"), ("jobs", 2, "AMQP queue"):
         status, said = node.waybill.try_call("topic", "set", topic, f"--partitions={count}")
         must(f"{count} partitions are refused", status != 0 and words in in_one_line(said), said)
+    must("a refused setting stops the growth too", node.waybill.try_call("topic", "set", "counts", "-p16", "--retain-age=1m")[0])
     admin = AdminClient({"bootstrap.servers": node.kafka})
     for count, code in (1, KafkaError.INVALID_PARTITIONS), (2, KafkaError.INVALID_PARTITIONS), (3, KafkaError.POLICY_VIOLATION):
         found = refusal(admin.create_partitions([NewPartitions("counts", count)])["counts"].result)

@@ -123,7 +123,8 @@ class Scene:
             last[key] = int(number)
 
     def check_idle_groups(self, confirmed: set[str]) -> None:
-        total = sum(each["next_offset"] for each in self.cluster.await_in_sync().values())
+        self.cluster.await_in_sync()
+        total = sum(each["next_offset"] for each in self.cluster.objects("topic", "describe", TOPIC)[0]["partitions"])
         stored = self.cluster.objects("consume", TOPIC, "-g", "idle", f"--max={total}")
         times = collections.Counter(each["body"] for each in stored)
         must("the idle group gets everything", confirmed <= times.keys(), confirmed - times.keys())

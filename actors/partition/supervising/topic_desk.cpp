@@ -347,11 +347,14 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
     return failure{ec::overloaded,
                    "this node cannot tell yet whether the topic's maximum retention "
                    "is current: try again, or set that too"};
+  // Likewise for compaction. But it must remain possible to lift a maximum.
   if (all_.scope.is_clustered() && all_.topics.is_in_doubt() &&
+      all_.scope.node->has_version(cluster_version_0_3) && t.record.retention.age.count() == 0 &&
+      t.record.retention.bytes == 0 &&
       is_compacted(changed_kafka_options(t.record.kafka, change)) &&
       !is_compacted(changed_kafka_options({}, change)))
     return failure{ec::overloaded, "this node cannot tell yet whether the topic is still "
-                                   "compacted: try again, or set that too"};
+                                   "compacted: try again, or turn that off first"};
   if (const auto next = changed_kafka_options(t.record.kafka, change); next != t.record.kafka)
     if (auto why = check_kafka_options(next, *all_.scope.node))
       return why;

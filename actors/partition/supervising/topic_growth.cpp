@@ -11,7 +11,8 @@ std::optional<failure> topic_desk::check_growth(const known_topic_state& t,
     return failure{
         ec::overloaded,
         "the cluster's records may be incomplete: try again when ZooKeeper and most nodes "
-        "are reachable, and `waybill cluster adopt` has nothing to do"};
+        "are reachable, `waybill cluster adopt` has nothing to do, and any restore is five minutes "
+        "old"};
   if (request.what == topic_growth::kind::repair)
     return std::nullopt;
   if (creators_.contains(t.name) ||

@@ -38,7 +38,8 @@ Needs no cluster. Reads every file, follows each partition's chain of hashes, an
 state. Names each file that is missing, cut short, swapped or damaged. Verdicts for receipts:
   in-backup      exactly this message is in the backup
   settled        every group had settled it, or retention had removed it, before
-                 the backup could read it
+                 the backup could read it; or it was compacted, and the backup
+                 has the last message of its key
   not-in-backup  it is newer than the backup, or belongs to another cluster
   different      another entry is at its position
   no-receipt     the text is not a complete receipt

@@ -59,6 +59,12 @@ public:
     const auto topic = depot.describe_topic(s_.topic);
     if (before_.messages > 0)
       must_be_the_same(topic);
+    for (const auto& [partition, place] : before_.places)
+      if (const auto& its = topic.partitions.at(partition).compaction;
+          its.removed > 0 && place < its.horizon)
+        c_.err.note("Warning: " + partition_text(s_.topic, partition) +
+                    " was compacted since the last export, so the file may lack tombstones: use a "
+                    "new file to get the table.");
     start_ = std::chrono::steady_clock::now();
     {
       std::optional<progress> shown;

@@ -216,7 +216,11 @@ status replay(context& c, const wishes& w) {
       for (const auto& p : topic.partitions) {
         const auto beginning = log_beginning(topic) + std::to_string(p.number) + "/";
         all.push_back({topic.name, group, p.number});
-        replay_partition(depot, w, end_of_done(logs, group, beginning), all.back());
+        const auto done_until = end_of_done(logs, group, beginning);
+        replay_partition(depot, w, done_until, all.back());
+        if (const auto horizon = p.compaction.horizon.value; done_until && *done_until < horizon)
+          all.back().gone =
+              std::max(all.back().gone, std::min(p.compaction.removed, horizon - *done_until));
       }
   if (all.empty())
     throw client_error{{ec::not_found, "The inbox has no record of any group that the broker "

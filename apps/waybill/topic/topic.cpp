@@ -346,6 +346,10 @@ void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topi
       "set", "Change a topic's partitions, replicas, retention and Kafka settings");
   change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   add_arguments(*change, set_topic_arguments(*s));
+  change
+      ->add_flag_callback(
+          "--no-compact", [s] { s->compact = false; }, "Turn compaction off")
+      ->excludes("--compact");
   change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
                  "Example: waybill topic set orders --replicas 3 --retain-age 30d");
   change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });

@@ -202,6 +202,12 @@ definitions_plan make_plan(admin_api& cluster, const definitions& wanted, plan_s
     if (const auto found = state.topics.find(each.topic);
         found != state.topics.end() && topics.insert(each.topic).second)
       read_groups(cluster, found->second, state);
+  for (const auto& each : wanted.topics) // its ordered groups decide whether it may grow
+    if (const auto found = state.topics.find(each.name);
+        found != state.topics.end() && scope == plan_scope::everything &&
+        each.request.partitions > found->second.partitions.size() &&
+        topics.insert(each.name).second)
+      read_groups(cluster, found->second, state);
   return plan_definitions(wanted, state, scope);
 }
 

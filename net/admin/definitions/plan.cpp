@@ -4,6 +4,7 @@
 #include "actors/rules/access/grants.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/retention.hpp"
+#include "actors/rules/serving/growth_checks.hpp"
 #include "config/amounts.hpp"
 #include "config/limits.hpp"
 #include "net/admin/definitions/plan_amqp.hpp"
@@ -59,9 +60,6 @@ std::string place_of(const char* list, std::size_t index) {
 sentences fixed_differences(const topic_definition& wanted, const topic_info& now) {
   sentences found;
   const auto& request = wanted.request;
-  if (wanted.has_partitions && request.partitions < now.partitions.size())
-    found.push_back("partitions: " + std::to_string(now.partitions.size()) + " -> " +
-                    std::to_string(request.partitions));
   const auto least = now.partitions.empty() ? 0 : now.partitions.front().min_in_sync;
   if (request.kept.min_in_sync != 0 && request.kept.min_in_sync != least)
     found.push_back("min_in_sync: " + std::to_string(least) + " -> " +
@@ -72,6 +70,18 @@ sentences fixed_differences(const topic_definition& wanted, const topic_info& no
   auto partitioner = request.partitioner;
   compare("partitioner", partitioner, {now.kafka.partitioner}, found);
   return found;
+}
+
+std::optional<std::string> growth_objection(const topic_definition& wanted, const topic_info& now,
+                                            const cluster_state& state) {
+  growth_question asked{now.name, now.earlier_counts, wanted.request.partitions};
+  asked.counts.push_back(static_cast<std::uint32_t>(now.partitions.size()));
+  if (const auto groups = state.groups.find(now.name); groups != state.groups.end())
+    for (const auto& each : groups->second)
+      if (each.policy.ordered == true)
+        asked.ordered_group = each.name;
+  const auto valid = check_count(asked);
+  return valid ? std::nullopt : std::optional{valid.error().detail};
 }
 
 /// For a limit of which 0 is none.
@@ -305,6 +315,8 @@ private:
     auto why = topic_objection(wanted.request, now, state_);
     if (const auto fixed = now ? fixed_differences(wanted, *now) : sentences{}; !fixed.empty())
       why = "topic " + wanted.name + " exists, and this cannot be changed: " + joined(fixed, ", ");
+    if (!why && now && wanted.has_partitions)
+      why = growth_objection(wanted, *now, state_);
     if (!why && !now)
       why = why_not_free(wanted.name, state_, scope_);
     if (why) {

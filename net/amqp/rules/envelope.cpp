@@ -3,6 +3,7 @@
 
 #include "storage/amqp/field_table.hpp"
 #include "storage/amqp/message_fields.hpp"
+#include "storage/model/compaction.hpp"
 #include "storage/model/kafka_header.hpp"
 
 #include <algorithm>
@@ -64,6 +65,8 @@ std::string table_of(const message_view& native) {
   if (!native.key.empty())
     headers.text(key_header, native.key);
   const auto record = kafka::find_header(native);
+  if (record && record->fields.has_null_value && !native.key.empty())
+    headers.text(tombstone_header, "true");
   for (std::size_t i = 0; i < native.headers.size(); ++i)
     if (const auto& [name, value] = native.headers[i]; !record || i != record->position)
       headers.add({name, record && record->is_null(i) ? 'V' : 'S', value});

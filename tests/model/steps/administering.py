@@ -79,7 +79,7 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
         words = "trash", "restore", topic.name, "--group", group
         if not world.command(*words, refusals=(*MISSING, "not_found", "limit_reached", "rejected")):
             if topic.was_compacted:
-                world.command("topic", "set", topic.name, "--compact=false")  # as `rejected` advises
+                world.command("topic", "set", topic.name, "--no-compact")  # as `rejected` advises
             set_group(world, topic, group, "--max-length=none")  # as `limit_reached` advises
             world.command(*words, refusals=(*MISSING, "not_found"))
         set_group(world, topic, group)  # an empty one does not go to the trash

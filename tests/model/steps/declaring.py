@@ -177,6 +177,8 @@ def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
     """A topic cannot keep messages for longer than its maximum retention, so that ends."""
     if topic.kind == "stream" or topic.is_exclusive or topic.kind and not how.startswith("--"):
         return False
+    if topic.was_compacted and world.doubts_settings():
+        return False
     if not world.command("topic", "set", topic.name, "--retain-age=0", *[how] * how.startswith("--")):
         return False
     world.apply_settings()
@@ -196,6 +198,8 @@ def set_retention(world: World, topic: Topic, age: int = 1) -> bool:
     if topic.kind == "stream":
         change_policy(world, "a", Policy(f"^{topic.name}$", {"max-age": f"{age}s" if age else "30D"}, 0))
         return age > 0
+    if topic.was_compacted and world.doubts_settings():
+        return False
     if topic.is_exclusive or not world.command("topic", "set", topic.name, f"--retain-age={age}", *["--keep=0"] * (age > 0)):
         return False
     world.apply_settings()

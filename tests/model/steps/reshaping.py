@@ -15,7 +15,7 @@ PASS = 0.5  # seconds
 @step("growth", weight=4, after="publish", most=3, factor=Choice(2, 2, 3), breaks_order=Hint(False, False, False, True))
 def grow(world: World, topic: Topic, factor: int = 2, breaks_order: bool = False) -> bool:
     count = topic.partitions + 1 if breaks_order else topic.partitions * factor
-    if topic.kind or count > PARTITIONS_MAX:
+    if topic.kind or count > PARTITIONS_MAX or world.doubts_settings():
         return False
     if not world.command("topic", "set", topic.name, "--partitions", count, "--grace=1s", *["--break-order"] * breaks_order):
         return False
@@ -26,10 +26,10 @@ def grow(world: World, topic: Topic, factor: int = 2, breaks_order: bool = False
 @step("compaction", weight=4, after="publish", most=4, wanted=Hint(True, True, True, False), catches_up=Hint(True, False))
 def compact(world: World, topic: Topic, wanted: bool = True, catches_up: bool = False) -> bool:
     """Groups hold a pass back, so with `catches_up` they first read what they can."""
-    if topic.kind:
+    if topic.kind or world.doubts_settings():
         return False
     topic.was_compacted = True
-    if not world.command("topic", "set", topic.name, *(["--compact", *EAGER] if wanted else ["--compact=false"])) or not wanted:
+    if not world.command("topic", "set", topic.name, *(["--compact", *EAGER] if wanted else ["--no-compact"])) or not wanted:
         return False
     world.note_dead_letters(topic)
     topic.keep(True)

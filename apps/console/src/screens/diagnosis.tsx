@@ -62,6 +62,7 @@ const causes: Record<Exclude<Finding["cause"], "nothing">, Cause> = {
     tone: "plain",
     title: "Key order",
     text: (messages) => `Earlier messages with the same key block ${messages}.`,
+    quotesLeader: true,
   },
   slow: {
     tone: "plain",

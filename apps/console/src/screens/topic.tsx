@@ -70,6 +70,7 @@ const columns: Column<Partition>[] = [
 function Settings({ row }: { row: Schema["TopicRow"] }) {
   const { topic, retention } = row;
   const configs = Object.entries(row.kafka_configs).map(([name, value]) => `${name}=${value}`);
+  const isCompacted = !!row.kafka_configs["cleanup.policy"]?.includes("compact");
   const change = ({ partitions, replicas, compact, times, ...rest }: Entered) =>
     send(
       "patch",
@@ -93,6 +94,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
     >
       <p>An empty field keeps its value, and 0 turns a limit off. The maximums also delete unconsumed messages.</p>
       <Field label="Partitions: can only grow" name="partitions" type="number" min={row.partitions} />
+      {isCompacted && <p>A key that moves to a new partition also keeps its last value in the old one.</p>}
       <Field label="Replicas" name="replicas" type="number" min={1} />
       <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
       <Field label="Maximum age" name="retain_age" placeholder="such as 30d" />
@@ -111,7 +113,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
           Partitioner: row.partitioner,
           "Kafka’s consumers": row.fetch_ignores_times && "ignore delays and expiry",
           "Kafka configs": configs.length > 0 && <Foreign text={configs.join(" ")} most={4096} />,
-          Compaction: !!row.kafka_configs["cleanup.policy"]?.includes("compact") && "keeps each key’s last message",
+          Compaction: isCompacted && "keeps each key’s last message",
           "Consumed messages are deleted":
             retention.keep_ms > 0
               ? `when they are ${span(retention.keep_ms)} old`

@@ -65,7 +65,7 @@ function NewTopic() {
       run={create}
     >
       <Field label="Name" name="topic" required />
-      <Field label="Partitions (cannot be changed later)" name="partitions" type="number" min={1} placeholder="1" />
+      <Field label="Partitions (can only grow later)" name="partitions" type="number" min={1} placeholder="1" />
       <SelectField label="Partitioner (murmur2 for Kafka’s clients)" name="partitioner" of={["fnv1a", "murmur2"]} />
       <Field label="Replicas" name="replicas" type="number" min={1} placeholder="the node’s default" />
       <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
