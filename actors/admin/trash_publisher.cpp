@@ -4,6 +4,7 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/delivery/redriven_batch.hpp"
 #include "actors/rules/delivery/transfers.hpp"
+#include "storage/model/compaction.hpp"
 #include "storage/model/request_names.hpp"
 
 #include <deque>
@@ -61,6 +62,10 @@ private:
   }
 
   void take(const trash_result& page) {
+    if (args_.target.id == args_.source.partition.topic && is_compacted(args_.target.kafka))
+      return end(failure{ec::rejected,
+                         "the messages would replace newer values of their keys, because "
+                         "the topic is compacted: restore them to another topic"});
     if (page.messages.empty() && page.remaining == 0 && page.next == message_offset{})
       return end(nothing_to_restore());
     done_ = {{.topic = args_.request.how.to, .may_repeat = !args_.item.is_exact},

@@ -6,6 +6,7 @@
 #include "net/admin/text.hpp"
 #include "net/admin/transactions.hpp"
 #include "net/admin/when.hpp"
+#include "storage/model/compaction.hpp"
 #include "storage/model/older_peers.hpp"
 
 #include <algorithm>
@@ -194,6 +195,8 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
   if (count == 0)
     return {};
   const auto keep = topic.retention.keep.value_or(milliseconds{0});
+  if (is_compacted(topic.kafka))
+    return counted(count, "message") + " cannot be replayed: the topic is compacted.";
   return counted(count, "message") + (count == 1 ? " was" : " were") + " settled by every group" +
          (keep > milliseconds{0} ? " and not kept: --keep is " + to_string(keep) +
                                        ", and applies only to messages published since it was set."

@@ -54,7 +54,7 @@ def build(cache: Path) -> Path:
     source = cached_npm(PACKAGE, cache) / "deps" / "librdkafka"
     if not (source / "build" / "tests" / "test-runner").exists():
         flags = f"-O0 -DWITH_RAPIDJSON=1 -fmacro-prefix-map={source}/tests/="  # a test names its topic after __FILE__
-        step(source, "cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_C_FLAGS=-O0", f"-DCMAKE_CXX_FLAGS={flags}",
+        step(source, "cmake", "-G", "Ninja", "-B", "build", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_CXX_FLAGS={flags}",
              "-DRDKAFKA_BUILD_EXAMPLES=OFF", "-DWITH_CURL=OFF")
         subprocess.run(["ninja", "-C", source / "build", "test-runner"], check=True)
     return source

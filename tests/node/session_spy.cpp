@@ -51,6 +51,7 @@ session_supervisor_actor::behavior_type session_spy(session_supervisor_actor::po
     return std::make_shared<spying_port>(port, known);
   };
   return {
+      [self, real](atom::changed, topic_id grown) { self->send(real, atom::changed_v, grown); },
       [self, real, spied](atom::login, const session_port_ptr& port, call_id call) {
         self->send(real, atom::login_v, spied(port), call);
       },

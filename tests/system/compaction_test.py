@@ -71,8 +71,11 @@ def the_trash_does_not_bring_an_old_value_back(node: Node) -> None:
     node.waybill.call("group", "set", "rates", "reports", "--kind=offsets")
     publish(node, "rates", "a=1", "a=2")
     delete_records(node.kafka, "rates", 1)
-    status, said = node.waybill.try_call("trash", "restore", "rates", "--group=reports")
-    must("the restore is refused", status != 0 and "newer values" in in_one_line(said), said)
+    node.waybill.try_call("consume", "rates", "-g", "billing", "--max=1", "--exec=exit 65", "--dead-letter-on=65")
+    for command in ("trash restore rates -g reports", "trash restore rates -g reports --to=rates",
+                    "dlq redrive rates -g billing --all --to=rates"):
+        status, said = node.waybill.try_call(*command.split())
+        must(f"`{command}` is refused", status != 0 and "newer values" in in_one_line(said), said)
 
 
 def a_carried_message_outlives_its_entry(node: Node) -> None:

@@ -140,6 +140,10 @@ def a_copy_resumes_when_both_sides_have_grown(node: Node) -> None:
     create(node, "other")
     must("another one is warned of", "different partitioners" in in_one_line(node.waybill.try_call("copy", "source", "other")[1]))
     must_have(node, "other", 440)
+    grow(node, "source", 5)
+    create(node, "table", "--compact")
+    status, said = node.waybill.try_call("copy", "source", "table")
+    must("a table is not copied out of order", status != 0 and "old value" in in_one_line(said), said)
 
 
 def browsing_follows(node: Node) -> None:

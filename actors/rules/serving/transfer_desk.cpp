@@ -52,6 +52,10 @@ void transfer_desk::transfer(const std::string& group, const offsets& letters,
     return answer_call(*why);
   if (const auto why = no_room())
     return answer_call(*why);
+  if (context_.is_compacted() && wish.topic == context_.lead().terms().topic)
+    return answer_call(failure{
+        ec::rejected, "the dead letters would replace newer values of their keys, because the "
+                      "topic is compacted: redrive them to their group, or to another topic"});
   const auto asked_by = calls_.emplace_back(std::make_shared<call>(call{std::move(answer_call)}));
   letters_.read_taken(group, letters_.take_free(group, letters, asked_by->result),
                       [this, group, wish, asked_by](const result<letter_list>& read) {

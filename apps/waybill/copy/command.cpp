@@ -4,6 +4,7 @@
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/copy/copy_run.hpp"
 #include "net/admin/groups.hpp"
+#include "storage/model/compaction.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -119,6 +120,7 @@ public:
           "FROM and TO are the same topic; use --to-server to copy to another cluster."};
     if (j.group.empty())
       j.group = default_group(j.to);
+    check_order(j);
     begin(j);
     if (j.from.kafka.partitioner != j.to.kafka.partitioner)
       c_.err.note(
@@ -127,9 +129,27 @@ public:
           "not find a key's partition: create the target with `waybill topic create --like`.");
     copying::copy_counts counts;
     auto trouble = copy_once(j, counts);
-    while (trouble && trouble->code == ec::unknown_topic && has_grown(j))
+    while (trouble && trouble->code == ec::unknown_topic && has_grown(j)) {
+      check_order(j);
       trouble = copy_once(j, counts);
+    }
     return report(j, counts, trouble);
+  }
+
+  /// After a growth to another count than a multiple, a key may have come from any partition.
+  void check_order(const copying::job& j) const {
+    auto counts = j.from.earlier_counts;
+    counts.push_back(static_cast<std::uint32_t>(j.from.partitions.size()));
+    if (std::ranges::adjacent_find(counts, [](auto from, auto to) { return to % from != 0; }) ==
+        counts.end())
+      return;
+    const auto why = j.from.name + " has grown to a count that is no multiple of the earlier one, "
+                                   "so the copy cannot keep each key's order";
+    if (is_compacted(j.to.kafka))
+      throw client_error{{ec::rejected, "Topic " + why +
+                                            ", and the compacted target could keep an old value: "
+                                            "use `waybill export` and `waybill import`."}};
+    c_.err.note("Warning: " + why + ".");
   }
 
   /// Takes the source's new partitions into the job.

@@ -66,7 +66,9 @@ std::string why_text(const std::string& topic, const std::vector<group_finding>&
   const auto letters =
       std::ranges::find_if(flowing, [](const auto* f) { return !f->command.empty(); });
   if (letters != flowing.end()) // the command was given for one partition only
-    text += (partitions.size() == 1 ? "\n  " : "It has dead letters:\n\n  ") +
+    text += (partitions.size() == 1 || !(*letters)->command.starts_with("waybill dlq")
+                 ? "\n  "
+                 : "It has dead letters:\n\n  ") +
             printable((*letters)->command, reasons_max) + "\n";
   return text;
 }

@@ -188,9 +188,10 @@ std::string growth_text(const topic_info& topic) {
     return {};
   return paragraph("It has grown from " + joined(counts, " to ") + " to " +
                    counted(topic.partitions.size(), "partition") + "." +
-                   (is_compacted(topic.kafka) ? " A key that has moved keeps its old value in its "
-                                                "old partition, where nothing supersedes it."
-                                              : ""));
+                   (is_compacted(topic.kafka)
+                        ? " A key that has moved keeps its old value in its "
+                          "old partition, where neither a new value nor a tombstone removes it."
+                        : ""));
 }
 
 std::string compaction_text(const topic_info& topic) {
