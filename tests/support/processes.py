@@ -19,7 +19,8 @@ LAUNCHER = concurrent.futures.ThreadPoolExecutor(max_workers=1)
 def launch(command: Iterable[object], **options: Any) -> Any:
     """@returns a subprocess.Popen. The kernel ends the process with the test, however that ends."""
     words = ["setpriv", "--pdeathsig", "KILL", *map(str, command)]
-    return LAUNCHER.submit(lambda: subprocess.Popen(words, **{"stdin": subprocess.DEVNULL, **options})).result()
+    options.setdefault("stdin", subprocess.DEVNULL)
+    return LAUNCHER.submit(lambda: subprocess.Popen(words, **options)).result()
 
 
 def is_listening(address: str) -> bool:

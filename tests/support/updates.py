@@ -42,7 +42,8 @@ def write_updates(address: str, topic: str, updates: int, keys: int) -> Table:
 
 def read_table(address: str, topic: str) -> tuple[Table, int]:
     """From the start of partition 0. @returns also the number of records"""
-    table, count, heard = {}, 0, time.monotonic()
+    table: dict[bytes, bytes | None] = {}
+    count, heard = 0, time.monotonic()
     with contextlib.closing(consumer(address, "unused", {"enable.partition.eof": True, "log_level": 0})) as reader:
         reader.assign([confluent_kafka.TopicPartition(topic, 0, confluent_kafka.OFFSET_BEGINNING)])
         while True:

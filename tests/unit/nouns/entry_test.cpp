@@ -153,7 +153,7 @@ TEST_CASE("an entry of another version or kind is refused, though it is intact",
   refused(0, 'X', "magic number");
   refused(1, 2, "version 2");
   refused(2, 0, "kind 0");
-  refused(2, 12, "kind 12");
+  refused(2, 14, "kind 14");
   refused(3, 1, "kind");
 }
 
