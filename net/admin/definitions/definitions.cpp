@@ -126,7 +126,6 @@ std::string read_object(const json& object, const std::string& path, topic_defin
   read_request(object, rows_of(topic), path);
   topic.has_partitions = object.contains("partitions");
   topic.has_durability = object.contains("durability");
-  expand_compact(topic.request);
   return topic.name;
 }
 

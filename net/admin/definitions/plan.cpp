@@ -304,8 +304,9 @@ private:
     return found == state_.topics.end() ? nullptr : &found->second;
   }
 
-  void plan_topic(const topic_definition& wanted, const std::string& place) {
+  void plan_topic(topic_definition wanted, const std::string& place) {
     const auto* now = find_topic(wanted.name);
+    expand_compact(wanted.request, now != nullptr ? now->retention : retention_change{});
     const bool is_unfinished = now && now->retention.keep == keep_for_new_groups &&
                                wanted.request.retention.keep < keep_for_new_groups;
     if (is_unfinished)
