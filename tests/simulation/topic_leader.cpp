@@ -75,7 +75,7 @@ void topic_leader::run(compaction_pass_ptr pass, wall_time now, host_answer<comp
     if (step && !step->is_last && world_.makes(topic_mistake::piece_after_void) &&
         world_.cluster.time.chance(200))
       step->piece = {};
-    then(std::move(step), later);
+    then(step, later);
   });
 }
 

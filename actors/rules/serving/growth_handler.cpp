@@ -243,7 +243,7 @@ void growth_handler::answer_gates(const parent_request& request,
                     lead.time().on_answer([own, answer](result<parent_response> told) {
                       if (told)
                         std::ranges::copy(own.closed, std::back_inserter(told->closed));
-                      answer(std::move(told));
+                      answer(told);
                     }));
 }
 

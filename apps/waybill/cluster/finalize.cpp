@@ -4,6 +4,7 @@
 #include "apps/waybill/amqp/commands.hpp"
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "config/wrap.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/upgrading.hpp"
 
