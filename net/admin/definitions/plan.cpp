@@ -60,6 +60,9 @@ std::string place_of(const char* list, std::size_t index) {
 sentences fixed_differences(const topic_definition& wanted, const topic_info& now) {
   sentences found;
   const auto& request = wanted.request;
+  if (wanted.has_partitions && request.partitions < now.partitions.size())
+    found.push_back("partitions: " + std::to_string(now.partitions.size()) + " -> " +
+                    std::to_string(request.partitions));
   const auto least = now.partitions.empty() ? 0 : now.partitions.front().min_in_sync;
   if (request.kept.min_in_sync != 0 && request.kept.min_in_sync != least)
     found.push_back("min_in_sync: " + std::to_string(least) + " -> " +
@@ -316,8 +319,9 @@ private:
     auto why = topic_objection(wanted.request, now, state_);
     if (const auto fixed = now ? fixed_differences(wanted, *now) : sentences{}; !fixed.empty())
       why = "topic " + wanted.name + " exists, and this cannot be changed: " + joined(fixed, ", ");
-    if (!why && now && wanted.has_partitions)
-      why = growth_objection(wanted, *now, state_);
+    if (now && wanted.has_partitions)
+      if (const auto wrong_count = growth_objection(wanted, *now, state_))
+        why = wrong_count;
     if (!why && !now)
       why = why_not_free(wanted.name, state_, scope_);
     if (why) {
