@@ -8,6 +8,8 @@
 #include "storage/model/entry.hpp"
 #include "storage/model/little_endian.hpp"
 
+#include <tuple>
+
 namespace waybill::kafka {
 
 namespace {
@@ -21,13 +23,16 @@ constexpr std::size_t recompressed_bytes_max = 4u << 20;
 /// Reads zigzag varints and the bytes that they measure. After a fault everything is 0 or empty.
 class field_reader {
 public:
-  explicit field_reader(std::string_view bytes = {}) : in_{bytes} {}
+  explicit field_reader(std::string_view bytes = {}) : rest_{bytes} {}
 
-  [[nodiscard]] bool good() const { return is_good_ && in_.good(); }
-  [[nodiscard]] std::size_t left() const { return in_.rest().size(); }
-  [[nodiscard]] std::string_view rest() const { return in_.rest(); }
-  void skip_byte() { in_.u8(); }
-  std::uint64_t plus(std::uint64_t base) { return in_.difference(base); }
+  [[nodiscard]] bool good() const { return is_good_; }
+  [[nodiscard]] std::size_t left() const { return rest_.size(); }
+  [[nodiscard]] std::string_view rest() const { return rest_; }
+  void skip_byte() { take(1); }
+  std::uint64_t plus(std::uint64_t base) {
+    const auto zigzag = varint();
+    return base + ((zigzag >> 1) ^ (0 - (zigzag & 1)));
+  }
   std::string_view bytes() { return take(plus(0)); }
   std::optional<std::string_view> nullable_bytes() {
     const auto size = plus(0);
@@ -35,14 +40,38 @@ public:
   }
 
 private:
-  std::string_view take(std::uint64_t size) {
-    const auto rest = in_.rest();
-    is_good_ = good() && size <= rest.size();
-    in_ = byte_reader{is_good_ ? rest.substr(size) : std::string_view{}};
-    return rest.substr(0, is_good_ ? size : 0);
+  /// Nearly all have one or two bytes.
+  std::uint64_t varint() {
+    const auto byte = [this](std::size_t at) -> std::uint64_t {
+      return static_cast<std::uint8_t>(rest_[at]);
+    };
+    if (!rest_.empty() && byte(0) < 0x80) [[likely]] {
+      const auto value = byte(0);
+      rest_.remove_prefix(1);
+      return value;
+    }
+    if (rest_.size() > 1 && byte(1) < 0x80) [[likely]] {
+      const auto value = (byte(0) & 0x7f) | byte(1) << 7;
+      rest_.remove_prefix(2);
+      return value;
+    }
+    byte_reader in{rest_};
+    const auto value = in.varint();
+    take(in.good() ? rest_.size() - in.rest().size() : UINT64_MAX);
+    return is_good_ ? value : 0;
   }
 
-  byte_reader in_;
+  std::string_view take(std::uint64_t size) {
+    if (size > rest_.size()) [[unlikely]] {
+      is_good_ = false;
+      return rest_ = {};
+    }
+    const std::string_view taken{rest_.data(), size};
+    rest_.remove_prefix(size);
+    return taken;
+  }
+
+  std::string_view rest_;
   bool is_good_ = true;
 };
 
@@ -59,14 +88,16 @@ struct parsed_record {
   header_fields fields;
   std::string own_header;
   std::uint64_t header_count = 0;
-  field_reader headers;
+  std::string_view headers;
   std::size_t content_bytes = 0; ///< as `check_batch` counts them
   std::size_t stored_bytes = 0;
 
   /// Stops at a header that makes `stored_bytes` exceed `bytes_max`.
   /// @returns false: the record is malformed
-  bool read(field_reader& records, const batch_header& batch, std::size_t bytes_max) {
+  [[gnu::flatten]] bool read(field_reader& records, const batch_header& batch,
+                             std::size_t bytes_max) {
     field_reader in{records.bytes()};
+    const auto earlier = own_header_inputs();
     in.skip_byte(); // attributes, of which none is defined
     fields.timestamp =
         static_cast<std::int64_t>(in.plus(static_cast<std::uint64_t>(batch.first_timestamp)));
@@ -88,7 +119,7 @@ struct parsed_record {
     header_count = in.plus(0);
     if (header_count > in.left() / 2)
       return false;
-    headers = in;
+    headers = in.rest();
     for (std::uint32_t i = 0; i < header_count && in.good(); ++i) {
       const auto name = in.bytes();
       const auto content = in.nullable_bytes();
@@ -98,9 +129,16 @@ struct parsed_record {
       if (stored_bytes > bytes_max)
         return true;
     }
-    write_header(fields, own_header);
+    if (own_header.empty() || !fields.null_headers.empty() || earlier != own_header_inputs())
+      write_header(fields, own_header);
     count_header(header_name, own_header.size());
     return in.good() && in.left() == 0;
+  }
+
+  /// What differs between the records of a batch, though seldom between neighbours.
+  [[nodiscard]] std::tuple<std::int64_t, bool, bool, bool> own_header_inputs() const {
+    return {fields.timestamp, fields.has_empty_key, fields.has_null_value,
+            fields.null_headers.empty()};
   }
 
   void count_header(std::string_view name, std::size_t value_bytes) {
@@ -123,13 +161,13 @@ public:
         add_structs(allocate(std::size_t(struct_bytes::batch)), struct_bytes::message, records);
   }
 
-  void add(const parsed_record& record) {
+  [[gnu::flatten]] void add(const parsed_record& record) {
     if (!record.key.empty())
       add_bytes(next_message_, record.key, record.key.size());
     auto* header =
         add_structs(next_message_ + pointer_bytes, struct_bytes::header, record.header_count + 1);
     add_header(header, {header_name, record.own_header});
-    for (auto in = record.headers; in.left() > 0;) {
+    for (field_reader in{record.headers}; in.left() > 0;) {
       header += std::size_t(struct_bytes::header);
       const auto name = in.bytes();
       add_header(header, {name, in.nullable_bytes().value_or(std::string_view{})});

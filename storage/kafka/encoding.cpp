@@ -34,7 +34,7 @@ public:
   }
 
   /// @returns false: the record does not fit
-  bool add(const message_view& message, message_offset offset) {
+  [[gnu::flatten]] bool add(const message_view& message, message_offset offset) {
     const auto own = find_header(message);
     const auto timestamp =
         own ? own->fields.timestamp : options_.stamped.time_since_epoch().count();

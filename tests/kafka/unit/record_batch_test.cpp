@@ -98,6 +98,11 @@ TEST_CASE("both implementations of CRC-32C give the check value, and agree at ev
   const auto bytes = batch_of(varied());
   for (std::size_t size = 0; size < 100; ++size)
     CHECK(crc32c(bytes.substr(0, size)) == crc32c_by_table(bytes.substr(0, size)));
+  std::string stripes;
+  for (unsigned next = 1; stripes.size() < 5'000; next = next * 31 % 65'521) {
+    stripes += static_cast<char>(next);
+    REQUIRE(crc32c(stripes) == crc32c_by_table(stripes));
+  }
 }
 
 TEST_CASE("a record batch is fetched as it was produced, in the producer's codec") {
