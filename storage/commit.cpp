@@ -33,7 +33,8 @@ result<void> store_impl::write_active(generation_batch& batch) {
 
 result<store_impl::sequences> store_impl::commit_to_database(const frame_content& content) {
   generation_batch batch;
-  sequences places;
+  auto& places = database_sequences_;
+  places.clear();
   std::string bytes;
   for (const auto& e : content.entries) {
     bytes.clear();
@@ -49,7 +50,7 @@ result<store_impl::sequences> store_impl::commit_to_database(const frame_content
   }
   if (auto written = write_active(batch); !written)
     return written.error();
-  return places;
+  return sequences{places};
 }
 
 result<store_impl::sequences> store_impl::commit(const frame_content& content) {

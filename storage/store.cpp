@@ -83,15 +83,33 @@ result<void> store_impl::check_writable(std::span<const entry> entries) const {
   return {};
 }
 
-void store_impl::check_chain(std::span<const entry> entries, std::map<partition_id, log_end> ends) {
+auto store_impl::check_chain(std::span<const entry> entries, log_end end) -> log_end {
+  auto& [last, offset] = end;
   for (const auto& e : entries) {
-    auto& [last, offset] = ends.at(e.partition);
     WAYBILL_ASSERT(e.index.value == last.index.value + 1);
     WAYBILL_ASSERT(e.previous == last.hash);
     WAYBILL_ASSERT(e.written >= last.written);
     WAYBILL_ASSERT(e.first_offset == offset);
     last = position_of(e);
     offset = offsets_of(e).end;
+  }
+  return end;
+}
+
+void store_impl::check_chains(std::span<const entry> entries) const {
+  std::map<partition_id, log_end> earlier_runs;
+  while (!entries.empty()) {
+    const auto& index = partitions_.at(entries.front().partition);
+    const std::span run{entries.begin(), std::ranges::find_if(entries, [&index](const entry& e) {
+                          return e.partition != index.id;
+                        })};
+    const auto earlier = earlier_runs.find(index.id);
+    const auto end =
+        check_chain(run, earlier != earlier_runs.end() ? earlier->second
+                                                       : log_end{index.last, index.next_offset});
+    entries = entries.subspan(run.size());
+    if (!entries.empty())
+      earlier_runs.insert_or_assign(index.id, end);
   }
 }
 
@@ -108,8 +126,6 @@ result<void> store_impl::write_small(const write_set& what) {
     highest = number;
     batch.put_promise(id, number);
   }
-  if (batch.empty())
-    return {}; // the common case: the journal's sync is the only one
   if (auto room = check_room(batch.bytes(), write_class::state); !room)
     return room;
   if (auto written = poisoned_by(state_->commit(batch)); !written)
@@ -125,23 +141,18 @@ result<void> store_impl::write(const write_set& what) {
     return fine;
   if (auto fine = check_writable(what.entries); !fine)
     return fine;
-  std::map<partition_id, log_end> ends;
-  for (const auto& e : what.entries) {
-    const auto& index = partitions_.at(e.partition);
-    ends.try_emplace(e.partition, log_end{index.last, index.next_offset});
-  }
-  check_chain(what.entries, std::move(ends));
+  check_chains(what.entries);
   if (!what.records.empty() || !what.promises.empty())
     ample_until_ = {}; // these go to LevelDB
   if (auto room =
           what.entries.empty() ? check_room(0, write_class::state) : prepare_commit(what.entries);
       !room)
     return room;
+  if (what.records.empty() && what.promises.empty())
+    return what.entries.empty() ? result<void>{} : append(what.entries);
   // A promise is on the disk before the first entry that rests on it.
   if (auto written = write_small(what); !written || what.entries.empty())
     return written;
-  if (what.records.empty() && what.promises.empty())
-    return append(what.entries);
   return past_return(append(what.entries));
 }
 

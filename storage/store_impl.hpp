@@ -172,8 +172,10 @@ private:
   failure poison(failure why);
   [[nodiscard]] result<void> poisoned_by(result<void> outcome);
   [[nodiscard]] result<void> check_writable(std::span<const entry> entries) const;
-  /// Asserts that the entries go on where the logs end. @pre `ends` has all their partitions
-  static void check_chain(std::span<const entry> entries, std::map<partition_id, log_end> ends);
+  /// Asserts that the entries of one partition go on where its log ends. @returns its new end
+  static log_end check_chain(std::span<const entry> entries, log_end end);
+  /// Likewise, of any partitions, from the ends of their logs.
+  void check_chains(std::span<const entry> entries) const;
   [[nodiscard]] result<void> write_small(const write_set& what);
   void log(const std::string& line) const;
   /// The index of a copy that lives here or is being filled. @pre there is such a copy
@@ -220,7 +222,7 @@ private:
   letter_at(const checkpoint_name& of, const std::string& group, message_offset offset) const;
 
   // ---- commit.cpp
-  using sequences = std::vector<std::uint64_t>;
+  using sequences = std::span<const std::uint64_t>; ///< valid until the next commit
   /// Makes sure of room for a commit of so many bytes. @errors `disk_full`, `storage_failed`
   [[nodiscard]] result<void> reserve(std::uint64_t bytes);
   /// Likewise for these entries, in the next generation if the active one is due.
@@ -337,7 +339,8 @@ private:
   std::vector<std::string> worker_said_; ///< for the log, which only the writer calls
 
   // The writer's alone.
-  std::unique_ptr<segment_writer> segments_; ///< null: the Env is no `journal_disk`
+  std::unique_ptr<segment_writer> segments_;      ///< null: the Env is no `journal_disk`
+  std::vector<std::uint64_t> database_sequences_; ///< of the last commit, in format version 1
   std::uint64_t next_sequence_ = 1;
   std::uint64_t active_first_sequence_ = 1;
   std::uint64_t active_bytes_ = 0; ///< of its entries

@@ -29,7 +29,7 @@ result<void> store_impl::truncate(partition_id partition, log_index keep,
     return poison(place.error());
   for (const auto& e : replacement)
     WAYBILL_ASSERT(e.partition == partition);
-  check_chain(replacement, {{partition, place->end}});
+  check_chain(replacement, place->end);
   const auto bytes = frame_bytes({std::nullopt, replacement}) + journal_block_bytes; // and the cut
   if (auto room = check_room(bytes, replacement); !room)
     return room;

@@ -249,12 +249,12 @@ result<checked_batch> check_batch(std::string_view batch, const batch_limits& li
   const auto read = [&](flat_message& in) -> result<checked_batch> {
     const auto root = in.root<format::Batch>();
     const auto messages = root.getMessages();
-    const auto count = std::to_string(messages.size());
+    const auto count = [&messages] { return std::to_string(messages.size()); };
     if (messages.size() == 0)
       return failure{ec::malformed_batch, "the batch holds no message: send at least one"};
     if (messages.size() > limits.messages_max)
       return failure{ec::limit_reached,
-                     "the batch holds " + count + " messages, and net.batch-messages-max is " +
+                     "the batch holds " + count() + " messages, and net.batch-messages-max is " +
                          std::to_string(limits.messages_max) + ": send smaller batches"};
     std::uint32_t place = 0;
     for (const auto message : messages) {
@@ -263,15 +263,17 @@ result<checked_batch> check_batch(std::string_view batch, const batch_limits& li
       const auto bytes = bytes_beside_body(message) + body;
       if (bytes > limits.message_bytes_max)
         return failure{ec::message_too_large,
-                       "message " + std::to_string(place) + " of the batch's " + count + " has " +
+                       "message " + std::to_string(place) + " of the batch's " + count() + " has " +
                            std::to_string(bytes) +
                            " bytes of key, headers and body, and net.message-bytes-max is " +
                            std::to_string(limits.message_bytes_max)};
       if (body > message_body_bytes_max)
         return failure{ec::message_too_large,
-                       "message " + std::to_string(place) + " of the batch's " + count +
+                       "message " + std::to_string(place) + " of the batch's " + count() +
                            " has a body above 16 MiB, the most that net.message-bytes-max allows"};
     }
+    if (!root.hasTimes())
+      return checked_batch{place, 0};
     const auto timed = check_times(root, place);
     if (!timed)
       return timed.error();

@@ -90,8 +90,13 @@ struct free_hash_state {
   void operator()(XXH3_state_t* state) const noexcept { XXH3_freeState(state); }
 };
 
-/// XXH3-128 of a header's first 72 bytes and the body, without a copy of the body.
+/// XXH3-128 of a header's first 72 bytes and the body. Copying a small body costs less than hashing
+/// in steps.
 hash128 hash_of_parts(const char* header, std::string_view body) {
+  if (std::array<char, 2'048> both; hashed_header_bytes + body.size() <= both.size()) {
+    std::ranges::copy(body, std::copy_n(header, hashed_header_bytes, both.data()));
+    return hash_of({both.data(), hashed_header_bytes + body.size()});
+  }
   // Only the library loaded at run time knows the size of a state.
   thread_local const std::unique_ptr<XXH3_state_t, free_hash_state> state{XXH3_createState()};
   WAYBILL_ASSERT(state);
@@ -196,23 +201,21 @@ result<entry> decode_entry(const shared_bytes& bytes) {
 constexpr std::uint32_t user_mark = 1u << 30;
 constexpr std::size_t user_size_bytes = 8;
 
-/// All of a body that stands before its batch.
-static std::string head_of(const publish_body& b) {
+/// All of a body that comes before its batch. Valid until the thread's next call.
+static std::string_view head_of(const publish_body& b) {
   const auto hash_at = publish_header_bytes + padded_to_8(b.producer.size());
   const auto user_at = hash_at + (b.sent ? hash_bytes : 0);
   const auto batch_at =
       user_at + (b.user.empty() ? 0 : user_size_bytes + padded_to_8(b.user.size()));
-  std::string out;
-  out.reserve(batch_at);
-  out.resize(publish_header_bytes);
+  thread_local std::string out;
+  out.assign(batch_at, '\0');
   put(&out[0], b.number.value);
   put(&out[8], b.previous.value);
   put(&out[16], b.opened.value);
   put(&out[24],
       size32(b.producer.size()) | (b.sent ? changed_mark : 0) | (b.user.empty() ? 0 : user_mark));
   put(&out[28], size32(b.batch.size()));
-  out.append(b.producer);
-  out.resize(batch_at);
+  std::ranges::copy(b.producer, &out[publish_header_bytes]);
   if (b.sent) {
     put(&out[hash_at], b.sent->high);
     put(&out[hash_at + 8], b.sent->low);
@@ -225,19 +228,20 @@ static std::string head_of(const publish_body& b) {
 }
 
 shared_bytes encode_publish_body(const publish_body& b) {
-  return shared_bytes{std::move(head_of(b).append(b.batch))};
+  return shared_bytes{std::move(std::string{head_of(b)}.append(b.batch))};
 }
 
 std::size_t room_before_batch(std::size_t batch_bytes) {
-  constexpr std::size_t name_bytes_most = 128;
-  // A small batch is copied again at little cost, and unused room would weigh in a cache of many.
-  constexpr std::size_t large_bytes = 4'096;
-  return batch_bytes < large_bytes ? 0 : publish_header_bytes + name_bytes_most;
+  // Unused room would weigh in a cache of many small batches, so theirs fits only the usual names.
+  constexpr std::size_t large_bytes = 4'096, name_bytes_usual = 32, name_bytes_most = 128;
+  return publish_header_bytes + (batch_bytes < large_bytes ? name_bytes_usual : name_bytes_most);
 }
 
 shared_bytes batch_with_room(std::string_view batch) {
   const auto room = room_before_batch(batch.size());
-  const shared_bytes whole{std::move(std::string(room, '\0').append(batch))};
+  std::string bytes;
+  bytes.reserve(room + batch.size());
+  const shared_bytes whole{std::move(bytes.append(room, '\0').append(batch))};
   return whole.slice(whole.view().substr(room));
 }
 
@@ -247,6 +251,13 @@ shared_bytes encode_publish_body(const publish_body& b, shared_bytes batch) {
 }
 
 result<publish_body> decode_publish_body(std::string_view body) {
+  publish_body b;
+  if (const auto read = read_publish_body(body, b); !read)
+    return read.error();
+  return b;
+}
+
+result<void> read_publish_body(std::string_view body, publish_body& b) {
   if (body.size() < publish_header_bytes)
     return damaged("the body of a batch, of " + std::to_string(body.size()) +
                    " bytes, is shorter than its header of " + std::to_string(publish_header_bytes));
@@ -270,7 +281,8 @@ result<publish_body> decode_publish_body(std::string_view body) {
       body.substr(publish_header_bytes + name_bytes, hash_at - publish_header_bytes - name_bytes);
   if (std::ranges::any_of(padding, [](char c) { return c != '\0'; }))
     return damaged("the body of a batch has non-zero padding after the producer's name");
-  publish_body b;
+  b.user.clear();
+  b.sent.reset();
   b.number = batch_number{take<std::uint64_t>(h)};
   b.previous = batch_number{take<std::uint64_t>(h + 8)};
   b.opened = producer_epoch{take<std::uint64_t>(h + 16)};
@@ -280,7 +292,7 @@ result<publish_body> decode_publish_body(std::string_view body) {
     b.user = body.substr(user_at + user_size_bytes, user_bytes);
   if (changed)
     b.sent = hash128{take<std::uint64_t>(h + hash_at), take<std::uint64_t>(h + hash_at + 8)};
-  return b;
+  return {};
 }
 
 hash128 hash_as_sent(const publish_body& b) { return b.sent ? *b.sent : hash_of(b.batch); }

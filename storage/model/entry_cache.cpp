@@ -31,7 +31,7 @@ result<cached_entry_ptr> make_cached_entry(const entry& e) {
 void entry_cache::put(const cached_entry_ptr& what) {
   const place at{what->content.partition, what->content.first_offset};
   const std::lock_guard lock{guard_};
-  auto& held = entries_[at];
+  auto& held = entries_.try_emplace(entries_.end(), at)->second;
   if (held)
     bytes_ -= bytes_held_by(*held);
   held = what;

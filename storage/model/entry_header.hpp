@@ -20,4 +20,7 @@ namespace waybill {
 /// Checks an encoded entry. @errors as `decode_entry`
 [[nodiscard]] result<void> check_entry(std::string_view bytes);
 
+/// `decode_publish_body` into the memory that `b` has from earlier calls.
+[[nodiscard]] result<void> read_publish_body(std::string_view body, publish_body& b);
+
 } // namespace waybill

@@ -24,7 +24,8 @@ namespace {
 
 using leveldb::Status;
 
-/// The disk begins with so many bytes of a frame while the next ones are copied.
+/// The disk begins with so many bytes of a frame while the next ones are copied. Calls end at
+/// multiples of it in the file, so that the page cache can use large folios.
 constexpr std::size_t call_bytes_max = 256u << 10;
 /// Zeros reach the disk in such pieces, so that a commit waits behind one at the most.
 constexpr std::size_t zeros_piece_bytes = 32u << 10, urgent_zeros_bytes = 256u << 10;
@@ -57,7 +58,8 @@ public:
       if (!part.empty())
         pieces_.push_back({const_cast<char*>(part.data()), part.size()});
     for (std::span rest{pieces_}; !rest.empty();) {
-      choose_call(rest);
+      choose_call(rest,
+                  call_bytes_max - at % call_bytes_max / journal_block_bytes * journal_block_bytes);
       const auto written =
           ::pwritev(descriptor_, call_.data(), static_cast<int>(call_.size()), as_offset(at));
       if (written < 0 && errno == EINTR)
@@ -103,11 +105,11 @@ public:
   }
 
   Status write_zeros(std::uint64_t bytes, const fill_pacer& pace) {
-    const std::string zeros(urgent_zeros_bytes, '\0');
+    static std::array<char, urgent_zeros_bytes> zeros{}; // never written, so it takes no memory
     for (std::uint64_t at = 0, count = 0; at < bytes; at += count) {
       const bool is_urgent = !pace || pace(static_cast<double>(at) / static_cast<double>(bytes));
       count = std::min<std::uint64_t>(is_urgent ? zeros.size() : zeros_piece_bytes, bytes - at);
-      const std::array piece{std::string_view{zeros}.substr(0, count)};
+      const std::array piece{std::string_view{zeros.data(), count}};
       if (auto written = write(at, piece); !written.ok())
         return written;
       // A write error is reported once, so this call may take it from the sync.
@@ -137,13 +139,13 @@ public:
 private:
   /// Every call but the last takes whole blocks: a sector that reached the disk half filled would
   /// look like damage.
-  void choose_call(std::span<const iovec> rest) {
+  void choose_call(std::span<const iovec> rest, std::size_t bytes_max) {
     std::size_t count = 0;
     std::size_t bytes = 0;
-    for (; count < rest.size() && count < IOV_MAX && bytes <= call_bytes_max; ++count)
+    for (; count < rest.size() && count < IOV_MAX && bytes <= bytes_max; ++count)
       bytes += rest[count].iov_len;
-    if ((count < rest.size() || bytes > call_bytes_max) && bytes >= journal_block_bytes)
-      bytes = std::min(bytes, call_bytes_max) / journal_block_bytes * journal_block_bytes;
+    if ((count < rest.size() || bytes > bytes_max) && bytes >= journal_block_bytes)
+      bytes = std::min(bytes, bytes_max) / journal_block_bytes * journal_block_bytes;
     call_.clear();
     for (auto piece = rest.begin(); bytes > 0; ++piece) {
       call_.push_back({piece->iov_base, std::min(piece->iov_len, bytes)});

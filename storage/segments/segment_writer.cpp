@@ -151,7 +151,7 @@ result<void> segment_writer::enter_segment() {
   return {};
 }
 
-result<std::vector<std::uint64_t>> segment_writer::write(const frame_content& content) {
+result<std::span<const std::uint64_t>> segment_writer::write(const frame_content& content) {
   const auto bytes = frame_bytes(content);
   if (auto room = reserve(bytes); !room)
     return room.error();
@@ -165,7 +165,7 @@ result<std::vector<std::uint64_t>> segment_writer::write(const frame_content& co
   if (auto marked = mark_->advance(end_); !marked)
     return marked.error();
   prepare_next();
-  return encoder_.sequences();
+  return std::span{encoder_.sequences()};
 }
 
 /// A write that stops amid a sector would look like damage, so its remains are cut. Only a growing

@@ -40,8 +40,9 @@ public:
   /// Begins a new segment unless the present one has room for so many bytes of frames.
   /// @errors `disk_full` (nothing has changed), `storage_failed`
   [[nodiscard]] result<void> reserve(std::uint64_t bytes);
-  /// Writes and syncs one frame. @returns its entries' sequence numbers. @errors as `reserve`
-  [[nodiscard]] result<std::vector<std::uint64_t>> write(const frame_content& content);
+  /// Writes and syncs one frame. @returns its entries' sequence numbers, until the next call.
+  /// @errors as `reserve`
+  [[nodiscard]] result<std::span<const std::uint64_t>> write(const frame_content& content);
   /// Makes the mark outlive a power cut. @errors `storage_failed`
   [[nodiscard]] result<void> sync_mark() { return mark_ ? mark_->sync() : result<void>{}; }
   [[nodiscard]] segment_pool& pool() { return pool_; }

@@ -267,7 +267,7 @@ TEST_CASE("garbage is never an entry", "[nouns]") {
   }
 }
 
-TEST_CASE("a large batch becomes a body where it lies, unless somebody else holds it") {
+TEST_CASE("a batch becomes a body where it lies, unless somebody else holds it") {
   const std::string name(GENERATE(1u, 128u), 'n');
   const std::string bytes(GENERATE(8u, 100'000u), 'b');
   const bool is_shared = GENERATE(false, true);
@@ -282,7 +282,7 @@ TEST_CASE("a large batch becomes a body where it lies, unless somebody else hold
   CHECK(body == copied);
   const auto now = reinterpret_cast<std::uintptr_t>(decode_publish_body(body.view())->batch.data());
   CHECK(now % 8 == 0);
-  const bool has_room = bytes.size() > 8 && (name.size() == 1 || !sent);
+  const bool has_room = name.size() == 1 || (bytes.size() > 8 && !sent);
   CHECK((now == place) == (has_room && !is_shared));
 }
 
