@@ -1,5 +1,6 @@
 capnp_generate_cpp(WIRE_SOURCES WIRE_HEADERS waybill.capnp)
-add_library(waybill_wire STATIC ${WIRE_SOURCES} call_stream.cpp wire_codec.cpp wire_layout.cpp)
+add_library(waybill_wire STATIC ${WIRE_SOURCES} wire_codec.cpp wire_layout.cpp
+  transport/call_stream.cpp transport/message_input.cpp transport/message_output.cpp transport/rpc_connection.cpp)
 target_include_directories(waybill_wire SYSTEM PUBLIC $<BUILD_INTERFACE:${CAPNPC_OUTPUT_DIR}>)
 target_link_libraries(waybill_wire PUBLIC waybill_format waybill_model CapnProto::capnp-rpc)
 

@@ -1,6 +1,8 @@
 // Wakes a KJ loop from any thread.
 #pragma once
 
+#include "net/loop_event.hpp"
+
 #include <kj/async-unix.h>
 
 #include <cstdint>
@@ -35,26 +37,37 @@ public:
 
   /// Calls `look` on the loop after each `raise`, or once for several, until it returns false.
   [[nodiscard]] kj::Promise<void> serve(kj::UnixEventPort& loop, std::function<bool()> look) const {
-    auto watch = kj::heap<watcher>(loop, event_, std::move(look));
-    auto serving = watch->next();
-    return serving.attach(kj::mv(watch));
+    return kj::newAdaptedPromise<void, watcher>(loop, event_, std::move(look));
   }
 
 private:
   class watcher {
   public:
-    watcher(kj::UnixEventPort& loop, int event, std::function<bool()> look)
-        : edges_{loop, event, kj::UnixEventPort::FdObserver::OBSERVE_READ}, look_{std::move(look)} {
-    }
-    /// An edge is lost only between the one that is awaited and its `look`, which sees both.
-    kj::Promise<void> next() {
-      return edges_.whenBecomesReadable().then(
-          [this] { return look_() ? next() : kj::Promise<void>{kj::READY_NOW}; });
+    watcher(kj::PromiseFulfiller<void>& done, kj::UnixEventPort& loop, int event,
+            std::function<bool()> look)
+        : done_{done}, edges_{loop, event, kj::UnixEventPort::FdObserver::OBSERVE_READ},
+          look_{std::move(look)} {
+      raised_.await(edges_.whenBecomesReadable());
     }
 
   private:
+    /// An edge is lost only between the one that is awaited and its `look`, which sees both.
+    void wake() {
+      try {
+        raised_.cancel();
+        if (look_())
+          raised_.await(edges_.whenBecomesReadable());
+        else
+          done_.fulfill();
+      } catch (...) {
+        done_.rejectIfThrows([] { throw; });
+      }
+    }
+
+    kj::PromiseFulfiller<void>& done_;
     kj::UnixEventPort::FdObserver edges_;
     std::function<bool()> look_;
+    promise_event<void> raised_{[this] { wake(); }};
   };
 
   int event_;

@@ -11,9 +11,6 @@
 
 namespace waybill::tls {
 
-/// The RPC system reads a message in two or three parts. One system call brings all of a small one.
-constexpr std::size_t read_ahead_bytes = 2u << 10;
-
 constexpr std::size_t drain_bytes = 16u << 10;
 
 static result<void> peer_refused(std::string why) {
@@ -157,19 +154,13 @@ kj::Promise<std::size_t> stream::tryRead(void* into, std::size_t least, std::siz
   auto* const bytes = static_cast<char*>(into);
   if (session_)
     return read_secured({bytes, most}, least, 0);
+  if (unread_.empty())
+    return socket_->tryRead(into, least, most);
   const auto there = take_unread({bytes, most});
   if (there >= least)
     return there;
-  const std::span rest{bytes + there, most - there};
-  if (rest.size() >= read_ahead_bytes)
-    return socket_->tryRead(rest.data(), least - there, rest.size())
-        .then([there](std::size_t more) { return there + more; });
-  ahead_.resize(read_ahead_bytes);
-  return socket_->tryRead(ahead_.data(), least - there, ahead_.size())
-      .then([this, rest, there](std::size_t more) {
-        unread_ = {ahead_.data(), more};
-        return there + take_unread(rest);
-      });
+  return socket_->tryRead(bytes + there, least - there, most - there)
+      .then([there](std::size_t more) { return there + more; });
 }
 
 std::size_t stream::take_unread(std::span<char> into) {

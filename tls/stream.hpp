@@ -50,6 +50,8 @@ public:
   }
   kj::Maybe<int> getFd() const override { return socket_->getFd(); }
   [[nodiscard]] int socket() const { return getFd().orDefault(-1); }
+  /// For writes that bypass this stream; -1: it has TLS.
+  [[nodiscard]] int plain_socket() const { return session_ ? -1 : socket(); }
 
 private:
   /// Reads until `size` bytes are unread, and no further. @returns false: the peer has closed
@@ -68,7 +70,7 @@ private:
   kj::Own<kj::AsyncIoStream> socket_;
   std::unique_ptr<session> session_;
   client_origin origin_;
-  std::string ahead_;       ///< what a peek or a small read of plain text has brought
+  std::string ahead_;       ///< what a peek has brought
   std::string_view unread_; ///< of `ahead_`
 };
 

@@ -94,7 +94,7 @@ std::size_t flat_bytes(const Messages& messages, std::size_t words) {
 template <class Messages>
 void write_flat(const Messages& messages, const std::vector<transaction_name>& transactions,
                 kj::ArrayPtr<kj::byte> into) {
-  const auto timed = count_timed(messages);
+  unsigned timed = 0;
   const auto words = into.size() / word_bytes;
   auto flat = kj::arrayPtr(reinterpret_cast<capnp::word*>(into.begin()), words);
   capnp::FlatMessageBuilder builder{flat.slice(1, words)};
@@ -102,8 +102,10 @@ void write_flat(const Messages& messages, const std::vector<transaction_name>& t
     builder.initRoot<format::PreparedBatch>();
   auto batch = builder.getRoot<format::Batch>();
   auto list = batch.initMessages(static_cast<unsigned>(messages.size()));
-  for (unsigned i = 0; i < list.size(); ++i)
+  for (unsigned i = 0; i < list.size(); ++i) {
     write_message(list[i], content_of(messages[i]));
+    timed += content_of(messages[i]).has_times() ? 1 : 0;
+  }
   if (timed > 0) {
     auto times = batch.initTimes(timed);
     for (unsigned i = 0, next = 0; next < timed; ++i)

@@ -71,7 +71,8 @@ kj::Promise<ack_response> call_ack(wire::Subscription::Client to,
         .call(2 * ranges.size() + 4,
               [&](wire::StreamFrame::Builder frame) { fill(frame.initAck()); })
         .then([to](call_stream::response&& got) {
-          return kj::attachVal(got.frame.getSettled(), kj::mv(got.message));
+          const auto outcome = got->getSettled();
+          return kj::attachVal(outcome, kj::mv(got));
         });
   auto request = to.ackRequest();
   fill(request);

@@ -153,7 +153,7 @@ void link::begin_session(kj::Own<session_parts> parts) {
   told_trouble_ = false;
   trouble_.clear();
   const auto number = session_->number;
-  tasks_.add(session_->network->onDisconnect().then(
+  tasks_.add(session_->rpc->on_disconnect().then(
       [this, number] { lost(number, "the node closed the connection"); },
       [this, number](kj::Exception&& e) { lost(number, plain_words(e.getDescription().cStr())); }));
   watch(number);

@@ -2,13 +2,12 @@
 // node tries only that node. Loop thread only.
 #pragma once
 
-#include "net/call_stream.hpp"
 #include "net/client/core.hpp"
 #include "net/client/traffic.hpp"
+#include "net/transport/rpc_connection.hpp"
 #include "net/waybill.capnp.h"
 #include "tls/stream.hpp"
 
-#include <capnp/rpc-twoparty.h>
 #include <kj/async-io.h>
 
 #include <cstdint>
@@ -81,7 +80,7 @@ public:
   /// @pre is_up()
   [[nodiscard]] wire::Session::Client session() { return session_->session; }
   /// The streamed calls of that session. @pre is_up()
-  [[nodiscard]] const std::shared_ptr<call_stream>& calls() const { return session_->calls; }
+  [[nodiscard]] const std::shared_ptr<call_stream>& calls() const { return session_->rpc->calls(); }
   /// The name of the node that answers. @pre is_up()
   [[nodiscard]] const std::string& node() const { return session_->node; }
   /// Whom that node takes the client for. @pre is_up()
@@ -145,11 +144,7 @@ private:
     bool is_in_cluster = false;
     std::uint64_t number = 0;
     kj::Own<tls::stream> stream;
-    kj::Own<capnp::MessageStream> messages;
-    std::shared_ptr<call_stream> calls;
-    kj::Own<capnp::TwoPartyVatNetwork> network;
-    kj::Own<capnp::RpcSystem<capnp::rpc::twoparty::VatId>> rpc;
-    std::shared_ptr<void> calls_connected;
+    kj::Own<rpc_connection> rpc;
     kj::Maybe<traffic> line;
     wire::Session::Client session = nullptr; // before `rpc` goes, so last
   };

@@ -2,7 +2,6 @@
 #include "net/client/link.hpp"
 
 #include "net/client/wire_values.hpp"
-#include "net/message_line.hpp"
 #include "net/watch_for_silence.hpp"
 #include "tls/socket_peer.hpp"
 
@@ -18,13 +17,6 @@ constexpr milliseconds first_patience{1'000};
 /// A node takes a second to refuse a wrong secret, and half a second to check a password.
 constexpr milliseconds secret_takes{1'500};
 constexpr std::size_t client_name_bytes_max = 128;
-
-/// The size limit of one RPC message: a delivery may hold several batches (`batch_bytes_most`).
-capnp::ReaderOptions reader_options() {
-  capnp::ReaderOptions options;
-  options.traversalLimitInWords = (128u << 20) / sizeof(capnp::word);
-  return options;
-}
 
 } // namespace
 
@@ -92,19 +84,11 @@ kj::Promise<void> link::log_in(const server_address& server, kj::Own<tls::stream
   auto parts = kj::heap<session_parts>();
   parts->server = server.text();
   parts->number = ++sessions_;
-  constexpr auto side = capnp::rpc::twoparty::Side::CLIENT;
-  auto messages = kj::heap<message_line>(*stream, timer_, side);
-  parts->calls = std::make_shared<call_stream>(*messages, 0); // deliveries are answered at once
-  parts->network = kj::heap<capnp::TwoPartyVatNetwork>(*parts->calls, side, reader_options());
-  parts->calls_connected = parts->calls->connect(*parts->network);
-  messages->serve(*parts->network);
-  parts->messages = kj::mv(messages);
+  parts->rpc = kj::heap<rpc_connection>(transport_socket{*stream, stream->plain_socket()}, timer_,
+                                        rpc_connection::options{});
   parts->stream = kj::mv(stream);
-  parts->rpc = kj::heap(capnp::makeRpcClient(*parts->network));
-  capnp::MallocMessageBuilder id_message{8};
-  auto id = id_message.initRoot<capnp::rpc::twoparty::VatId>();
-  id.setSide(capnp::rpc::twoparty::Side::SERVER);
-  auto depot = parts->rpc->bootstrap(id).castAs<wire::Depot>();
+
+  auto depot = parts->rpc->bootstrap().castAs<wire::Depot>();
   auto request = depot.loginRequest();
   request.setUser(core_.shown.user());
   request.setSecret(*secret);

@@ -202,12 +202,27 @@ producer::impl::batch_handle producer::impl::start_batch(std::uint32_t partition
     filling_.push_back(partition);
   auto b = std::make_shared<outgoing_batch>();
   b->partition = partition;
-  b->messages.reserve(lanes_[partition].sealed_messages);
+  const auto expected = lanes_[partition].sealed_messages;
+  if (!spare_lists_.empty()) {
+    if (spare_lists_.back().capacity() <= 2 * expected)
+      b->messages = std::move(spare_lists_.back());
+    spare_lists_.pop_back();
+  }
+  b->messages.reserve(expected);
   b->words = client_parts::empty_batch_words;
   b->accepted = steady_clock::now();
   b->round = round_;
   ++unsettled_[round_];
   return b;
+}
+
+/// On the loop, without the lock. A large allocation for each batch would make glibc merge the
+/// small blocks that confirmed messages have freed, only to split them again for the next ones.
+void producer::impl::keep_spare(std::vector<client_parts::pending_message> list) {
+  constexpr std::size_t spare_lists_max = 2;
+  const std::lock_guard lock{mutex_};
+  if (spare_lists_.size() < spare_lists_max)
+    spare_lists_.push_back(std::move(list));
 }
 
 void producer::impl::put(const batch_handle& b, outgoing_message&& m, message_done&& done,

@@ -152,6 +152,17 @@ private:
     batch_number earlier;    ///< the node's highest number at the lane's first opening
     std::uint64_t since = 0; ///< as the latest opening has told it
   };
+  /// One send of a batch, until its answer.
+  struct sent_batch {
+    std::shared_ptr<impl> by;
+    batch_handle batch;
+    std::uint64_t send_id = 0;
+    way_handle over;
+    std::shared_ptr<std::uint64_t> load; ///< of that way's link, which counts `bytes`
+    std::size_t bytes = 0;
+    wire::Producer::Client holder;
+  };
+
   /// A request to open the producer.
   struct opening {
     way_handle over;
@@ -195,6 +206,7 @@ private:
   void next_keyless();
   void set_leaderless(std::uint32_t partition, bool so);
   batch_handle start_batch(std::uint32_t partition);
+  void keep_spare(std::vector<client_parts::pending_message> list);
   void put(const batch_handle& b, outgoing_message&& m, client_parts::message_done&& done,
            std::size_t bytes, std::size_t words);
   void seal(std::uint32_t partition);
@@ -212,8 +224,8 @@ private:
   void expire(std::uint32_t partition, steady_time now);
   void send_all(steady_time now);
   void send(lane& l, std::size_t at, steady_time now);
-  template <class Response>
-  void await_confirm(kj::Promise<Response> answer, const batch_handle& b, std::size_t size);
+  void call_ended(const sent_batch& sent, wire::PublishOutcome::Reader outcome,
+                  const kj::Exception* failure);
   void number(lane& l, std::size_t at);
   void answered(const batch_handle& b, std::uint64_t send_id, wire::PublishOutcome::Reader outcome);
   void turned_down(const batch_handle& b, const failure& why, bool retry);
@@ -329,6 +341,7 @@ private:
   key_partitioner partitioner_ = key_partitioner::fnv1a;
   std::vector<std::uint32_t> touched_; ///< lanes with something new for the loop
   std::vector<std::uint32_t> filling_; ///< lanes that may have an open batch
+  std::vector<std::vector<client_parts::pending_message>> spare_lists_; ///< empty, with capacity
   bool pump_posted_ = false;
   bool has_pinned_count_ = true; ///< else numbered batches might go to other partitions than before
   steady_time pumps_by_ = steady_time::max(); ///< the loop looks by then, without being woken

@@ -48,14 +48,6 @@ void write_batch(Params& to, const outgoing_batch& b, std::size_t size) {
     client_parts::encode_batch(b, bytes);
 }
 
-template <class Results>
-wire::PublishOutcome::Reader confirm_in(const capnp::Response<Results>& from) {
-  return from.getOutcome();
-}
-wire::PublishOutcome::Reader confirm_in(const call_stream::response& from) {
-  return from.frame.getConfirm();
-}
-
 } // namespace
 
 // ---- the pump ---------------------------------------------------------------------------------
@@ -264,49 +256,47 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   const auto size = b->compressed ? b->compressed->size() : client_parts::encoded_bytes(*b);
   const capnp::MessageSize hint{size / sizeof(capnp::word) + 32, 1};
   *l.over->net->load() += size;
+  // The call holds the opening, so that it is answered even if the lane moves.
+  auto sent = std::make_shared<sent_batch>(sent_batch{
+      shared_from_this(), b, b->current_send, l.over, l.over->net->load(), size, *l.holder});
   const auto call = [&](auto request) {
     write_batch(request, *b, size);
-    await_confirm(request.send(), b, size);
+    core_->net()->tasks().add(request.send().then(
+        [sent](auto&& response) { sent->by->call_ended(*sent, response.getOutcome(), nullptr); },
+        [sent](kj::Exception&& e) { sent->by->call_ended(*sent, {}, &e); }));
   };
   auto write_frame = [&](wire::StreamFrame::Builder frame) {
     auto params = b->transactions.empty() ? frame.initPublish() : frame.initPrepare();
     write_batch(params, *b, size);
   };
-  if (l.streamed) // the call holds the opening, so that it is answered even if the lane moves
-    await_confirm(l.streamed.call(hint.wordCount, write_frame).attach(kj::cp(*l.holder)), b, size);
+  if (l.streamed)
+    l.streamed.call(hint.wordCount, write_frame,
+                    [sent](wire::StreamFrame::Reader frame, const kj::Exception* failure) {
+                      sent->by->call_ended(*sent,
+                                           failure != nullptr ? wire::PublishOutcome::Reader{}
+                                                              : frame.getConfirm(),
+                                           failure);
+                    });
   else if (b->transactions.empty())
     call(l.holder->publishRequest(hint));
   else
     call(l.holder->prepareRequest(hint));
 }
 
-template <class Response>
-void producer::impl::await_confirm(kj::Promise<Response> answer, const batch_handle& b,
-                                   std::size_t size) {
-  const auto& l = lanes_[b->partition];
-  const auto load = l.over->net->load();
-  core_->net()->tasks().add(answer.then(
-      [self = shared_from_this(), b, id = b->current_send, over = l.over, load,
-       size](auto&& response) {
-        --over->calls;
-        *load -= size;
-        over->heard();
-        self->answered(b, id, confirm_in(response));
-        self->pump_soon();
-      },
-      [self = shared_from_this(), b, id = b->current_send, over = l.over, load,
-       size](kj::Exception&& e) {
-        --over->calls;
-        *load -= size;
-        // `way_down` handles a lost connection.
-        if (client_parts::is_disconnect(e))
-          return;
-        over->heard();
-        const auto why = client_parts::to_failure(e);
-        if (!b->is_settled && id == b->current_send)
-          self->turned_down(b, why, why.code != ec::version_unsupported);
-        self->pump_soon();
-      }));
+void producer::impl::call_ended(const sent_batch& sent, wire::PublishOutcome::Reader outcome,
+                                const kj::Exception* failure) {
+  --sent.over->calls;
+  *sent.load -= sent.bytes;
+  if (failure != nullptr && client_parts::is_disconnect(*failure))
+    return; // `way_down` handles a lost connection
+  sent.over->heard();
+  if (failure == nullptr) {
+    answered(sent.batch, sent.send_id, outcome);
+  } else if (!sent.batch->is_settled && sent.send_id == sent.batch->current_send) {
+    const auto why = client_parts::to_failure(*failure);
+    turned_down(sent.batch, why, why.code != ec::version_unsupported);
+  }
+  pump_soon();
 }
 
 // ---- answers ----------------------------------------------------------------------------------
@@ -375,6 +365,7 @@ void producer::impl::confirm(const batch_handle& b, wire::PublishOutcome::Ok::Re
     guarded([&] { b->done(std::move(all)); });
   confirming_round_.reset();
   b->messages.clear();
+  keep_spare(std::move(b->messages));
   count_out(*b);
 }
 

@@ -23,8 +23,7 @@ void loop_queue::push(std::function<void()> work) {
 }
 
 kj::Promise<void> loop_queue::run(kj::UnixEventPort& loop) {
-  return signal_.serve(loop, [this] {
-    std::vector<std::function<void()>> batch;
+  return signal_.serve(loop, [this, batch = std::vector<std::function<void()>>{}]() mutable {
     {
       const std::lock_guard lock{guard_};
       batch.swap(waiting_);
@@ -32,6 +31,7 @@ kj::Promise<void> loop_queue::run(kj::UnixEventPort& loop) {
     }
     for (const auto& work : batch)
       work();
+    batch.clear();
     return true;
   });
 }

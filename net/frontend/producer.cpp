@@ -11,17 +11,6 @@
 
 namespace waybill::frontend {
 
-namespace {
-
-/// A batch until its answer.
-struct batch_in_flight {
-  callback<result<publish_outcome>> then;
-  memory_reservation memory;
-  milliseconds answer_at{}; ///< not earlier, for the quota
-};
-
-} // namespace
-
 producer::producer(std::shared_ptr<client_context> client, open_producer_call request,
                    producer_options options, callback<result<producer_info>> then)
     : client_session{std::move(client), {need::kind::publish, request.topic}, options.timeout},
@@ -47,44 +36,47 @@ producer::producer(std::shared_ptr<client_context> client, open_producer_call re
 
 producer::~producer() { session_->abandon(); }
 
-void producer::publish(numbered_batch batch, callback<result<publish_outcome>> then) {
-  const auto bytes = batch.bytes.view();
-  const auto sent = std::make_shared<batch_in_flight>(
-      batch_in_flight{std::move(then), memory_reservation{client_->publishes()}});
-  session::reply answered = [this, sent](session_answer&& answer) {
-    sent->memory.resize(0);
+session::reply producer::reply_to(callback<result<publish_outcome>>&& then,
+                                  milliseconds not_before) {
+  return [this, then = std::move(then), not_before](session_answer&& answer) {
     auto* const outcome = std::get_if<publish_outcome>(&answer);
     auto told = outcome ? result<publish_outcome>{std::move(*outcome)}
                         : for_older_peers(std::get<failure>(answer));
     auto& on = client_->on();
-    if (sent->answer_at <= on.now())
-      return sent->then(std::move(told));
-    on.after(sent->answer_at - on.now(),
-             [this, alive = std::weak_ptr{is_alive_}, sent, told = std::move(told)] {
+    if (not_before == milliseconds{} || not_before <= on.now())
+      return then(std::move(told));
+    on.after(not_before - on.now(),
+             [this, alive = std::weak_ptr{is_alive_}, then, told = std::move(told)] {
                if (!alive.expired() && !client_->is_closed())
-                 sent->then(told);
+                 then(told);
              });
   };
+}
+
+void producer::publish(numbered_batch batch, callback<result<publish_outcome>> then) {
+  const auto bytes = batch.bytes.view();
   // The loop may not have reviewed its clients since the grant was revoked.
   if (batch.is_prepared && is_open() && !client_->may(needed_grant()))
-    return session_->fail(not_granted(client_->who().user, needed_grant()), std::move(answered));
+    return session_->fail(not_granted(client_->who().user, needed_grant()),
+                          reply_to(std::move(then), {}));
+  memory_reservation memory{client_->publishes()};
   // Refused instead of left unread, so that the connection's acks get by.
-  if (is_open() && !is_memory_reserved_ && !sent->memory.try_resize(bytes.size()))
+  if (is_open() && !is_memory_reserved_ && !memory.try_resize(bytes.size()))
     return session_->fail({ec::overloaded,
                            "the messages waiting in this node's memory have reached what "
                            "memory.bytes-max allows; try again later",
                            request_effect::not_applied, failure_remedy::wait},
-                          std::move(answered));
-  if (const auto wait = client_->charge_published(is_open() && !batch.is_probe ? bytes.size() : 0);
-      wait.count() > 0)
-    sent->answer_at = client_->on().now() + wait;
+                          reply_to(std::move(then), {}));
+  const auto wait = client_->charge_published(is_open() && !batch.is_probe ? bytes.size() : 0);
+  auto answered =
+      reply_to(std::move(then), wait.count() > 0 ? client_->on().now() + wait : milliseconds{});
   std::optional<lent_thread> here;
   // A compressed batch may unpack to megabytes.
   if (!(is_kafka_ ? kafka::has_compression(bytes) : is_compressed(bytes)))
     here.emplace(bytes.size());
   session_->publish({batch.partition, batch.number, batch.previous, std::move(batch.bytes),
                      batch.is_prepared, batch.routed_by},
-                    std::move(answered));
+                    std::move(answered), std::move(memory));
 }
 
 void producer::close(std::function<void()> then) {

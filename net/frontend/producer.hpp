@@ -41,6 +41,9 @@ public:
 
 private:
   void ended(const failure& /*why*/) override { release(); }
+  /// @param not_before for the quota, by the loop's clock
+  [[nodiscard]] session::reply reply_to(callback<result<publish_outcome>>&& then,
+                                        milliseconds not_before);
 
   const bool is_memory_reserved_, is_kafka_;
   /// The callbacks that wait for the quota end with it.

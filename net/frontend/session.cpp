@@ -118,7 +118,7 @@ void session::need_ticks() {
     loop_.watch(shared_from_this());
 }
 
-call_id session::expect(reply then) {
+call_id session::expect(reply then, memory_reservation memory) {
   if (!then)
     return {};
   ++last_call_.value;
@@ -127,7 +127,7 @@ call_id session::expect(reply then) {
     deadline = loop_.now() + timeout_.duration;
     need_ticks();
   }
-  calls_.emplace_hint(calls_.end(), last_call_, pending_call{std::move(then), deadline});
+  spare_.insert(calls_, last_call_, {std::move(then), deadline, std::move(memory)});
   return last_call_;
 }
 
@@ -138,10 +138,11 @@ bool session::may_send(call_id call) {
   return is_open();
 }
 
-void session::answer(call_id call, session_answer what) {
-  const auto found = calls_.extract(call);
-  if (!found)
+void session::answer(call_id call, session_answer&& what) {
+  const auto found = calls_.find(call);
+  if (found == calls_.end())
     return;
+  const auto then = spare_.take(calls_, found).then;
   if (call == opening_call) {
     handles_->supervisor = {};
     if (ended_)
@@ -151,7 +152,7 @@ void session::answer(call_id call, session_answer what) {
   }
   if (calls_.empty())
     detached_.reset(); // the caller holds the session too
-  found.mapped().then(std::move(what));
+  then(std::move(what));
 }
 
 void session::end(const failure& why) {
@@ -215,8 +216,8 @@ void session::ask(admin_request request, reply then) {
                    std::make_shared<const admin_request>(std::move(request)));
 }
 
-void session::publish(routed_batch batch, reply then) {
-  if (const auto call = expect(std::move(then)); may_send(call))
+void session::publish(routed_batch batch, reply then, memory_reservation memory) {
+  if (const auto call = expect(std::move(then), std::move(memory)); may_send(call))
     caf::anon_send(caf::actor_cast<producer_session_actor>(handles_->actor), atom::publish_v, call,
                    std::move(batch));
 }

@@ -5,6 +5,8 @@
 #include "actors/admin/call_row.hpp"
 #include "actors/rules/serving/requests.hpp"
 #include "net/frontend/loop.hpp"
+#include "storage/model/memory_pool.hpp"
+#include "storage/model/spare_node.hpp"
 
 namespace waybill::frontend {
 
@@ -60,7 +62,8 @@ public:
   // ---- Calls. `then` gets one answer, later; it may be empty. Without an open session that answer
   // is a failure.
   void ask(admin_request request, reply then);
-  void publish(routed_batch batch, reply then);
+  /// @param memory is held until the answer
+  void publish(routed_batch batch, reply then, memory_reservation memory = {});
   void write_part(const transaction_id& id, routed_batch batch, reply then);
   void settle(std::uint32_t partition, settle_request request, reply then);
   void set_credit(std::uint32_t messages, std::uint64_t bytes, reply then);
@@ -88,9 +91,10 @@ private:
   struct pending_call {
     reply then;
     milliseconds deadline;
+    memory_reservation memory;
   };
   [[nodiscard]] const std::shared_ptr<port>& own_port();
-  [[nodiscard]] call_id expect(reply then);
+  [[nodiscard]] call_id expect(reply then, memory_reservation memory = {});
   /// @returns false: the call has been failed instead
   [[nodiscard]] bool may_send(call_id call);
   /// Sends the message that opens the session, unless the opening is over or is refused now.
@@ -100,7 +104,7 @@ private:
   template <class... Message>
   bool part_with(Message... message);
   void need_ticks();
-  void answer(call_id call, session_answer what);
+  void answer(call_id call, session_answer&& what);
   void end(const failure& why);
 
   loop& loop_;
@@ -110,6 +114,7 @@ private:
   const std::unique_ptr<handles> handles_;
   std::optional<failure> ended_;
   std::map<call_id, pending_call> calls_;
+  spare_node<decltype(calls_)> spare_;
   call_id last_call_;
   bool is_open_ = false, is_watched_ = false;
   std::shared_ptr<session> detached_; ///< this, while its calls outlive its owner

@@ -1,8 +1,8 @@
 # The RPC protocol of net/waybill.capnp, on the frontend.
-add_library(waybill_rpc STATIC budgeted_input.cpp convert.cpp heedful_stream.cpp opened_services.cpp served_client.cpp
+add_library(waybill_rpc STATIC convert.cpp opened_services.cpp peer_limits.cpp served_client.cpp
   services.cpp)
 target_link_libraries(waybill_rpc PUBLIC waybill_wire waybill_frontend)
 # g++ 12 loses track of which kind an answer's variant holds.
 target_compile_options(waybill_rpc PRIVATE -Wno-maybe-uninitialized)
 waybill_units(waybill_rpc
-  HOT connection "^(budgeted_input|convert|heedful_stream|opened_services|served_client)[.]")
+  HOT connection "^(convert|opened_services|peer_limits|served_client)[.]")

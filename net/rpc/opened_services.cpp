@@ -115,13 +115,15 @@ private:
     const auto chars = params.getBatch().asChars();
     const std::string_view bytes{chars.begin(), chars.size()};
     const auto sent = messages_in_batch(bytes);
-    // Copied: the reader dies with the call, the batch may wait in a mailbox.
     frontend::numbered_batch batch{params.getPartition(),
                                    batch_number{params.getNumber()},
                                    batch_number{params.getPrevious()},
-                                   batch_with_room(bytes),
+                                   {},
                                    kind == call_kind::PREPARE,
                                    params.getRoutedBy()};
+    // The reader dies with the call, and the batch may wait in a mailbox.
+    batch.bytes = std::is_same_v<Params, wire::StreamedBatch::Reader> ? target_.keep(bytes)
+                                                                      : batch_with_room(bytes);
     producer_->publish(std::move(batch), [this, sent, then = std::move(then)](
                                              result<publish_outcome>&& outcome) mutable {
       count_confirm(edges_, sent, outcome);

@@ -1,8 +1,8 @@
 // The producers, subscriptions and transactions that a session opens for its client. On the loop.
 #pragma once
 
-#include "net/call_stream.hpp"
 #include "net/frontend/client_context.hpp"
+#include "net/transport/call_stream.hpp"
 #include "net/waybill.capnp.h"
 
 namespace waybill::rpc {

@@ -1,12 +1,9 @@
 // The RPC system of one client.
 #include "net/rpc/served_client.hpp"
 
-#include "net/rpc/budgeted_input.hpp"
-#include "net/rpc/heedful_stream.hpp"
+#include "net/rpc/peer_limits.hpp"
 #include "net/rpc/protocol.hpp"
 #include "net/rpc/services.hpp"
-
-#include <capnp/rpc-twoparty.h>
 
 namespace waybill::rpc {
 
@@ -15,18 +12,9 @@ namespace {
 /// A message beyond this slack is no call of ours, and ends the connection. The slack exceeds any
 /// call, so that an oversized batch gets an answer that says so.
 constexpr std::uint64_t slack_bytes = 48u << 20;
-/// As much as the client library reads: the state of all groups of a large topic.
-constexpr std::uint64_t answer_bytes_max = 128u << 20;
 /// The bytes that the RPC system keeps for a call until the peer is done with the answer.
 constexpr std::uint64_t call_bytes = 4u << 10;
 constexpr std::uint64_t calls_least = 1'000; ///< a busy client has this many
-
-/// The RPC system sends nothing larger than it would read. The stream bounds the actual reading.
-capnp::ReaderOptions options_of_answers() {
-  capnp::ReaderOptions result;
-  result.traversalLimitInWords = answer_bytes_max / sizeof(capnp::word);
-  return result;
-}
 
 class rpc_protocol final : public frontend::protocol {
 public:
@@ -39,31 +27,27 @@ public:
 
 struct served_client::rpc_parts {
   rpc_parts(served_client& of, const net_limits& limits)
-      : input{budgeted_input(of.stream_, of.on().timer(), of.on().node().memory().calls)},
-        line{of.stream_, of.on().timer(), capnp::rpc::twoparty::Side::SERVER},
-        stream{line, std::max(calls_least, limits.connection_bytes_max / call_bytes),
-               limits.batch_bytes_max + slack_bytes, [&of] { return of.is_established(); }},
-        calls{std::make_shared<call_stream>(stream, limits.connection_bytes_max)},
-        network{*calls, capnp::rpc::twoparty::Side::SERVER, options_of_answers()},
-        // NOLINTNEXTLINE(cppcoreguidelines-slicing): a typed client adds only a vtable
-        rpc{capnp::makeRpcServer(network, make_depot(of.self_, calls))} {
-    line.read_from(*input);
-    line.serve(network);
-    rpc.setFlowLimit(limits.connection_bytes_max / sizeof(capnp::word));
+      : guard{of.on().timer(),
+              {.calls_max = std::max(calls_least, limits.connection_bytes_max / call_bytes),
+               .bytes_max = limits.batch_bytes_max + slack_bytes,
+               .memory = of.on().node().memory().calls,
+               .has_logged_in = [&of] { return of.is_established(); }}},
+        transport{{of.stream_, of.stream_.plain_socket()},
+                  of.on().timer(),
+                  {&guard, limits.connection_bytes_max}} {
+    // NOLINTNEXTLINE(cppcoreguidelines-slicing): a typed client adds only a vtable
+    transport.serve(make_depot(of.self_, transport.calls()));
   }
-  kj::Own<kj::AsyncInputStream> input;
-  message_line line;
-  heedful_stream stream;
-  std::shared_ptr<call_stream> calls;
-  capnp::TwoPartyVatNetwork network;
-  capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc;
-  std::shared_ptr<void> calls_connected = calls->connect(network);
+  peer_limits guard;
+  rpc_connection transport;
 };
 
 served_client::served_client(frontend::accepted_socket socket) : connection{std::move(socket)} {}
 
 served_client::~served_client() {
   *self_ = nullptr;
+  if (rpc_) // first, so that the client sees a lost connection and not failed calls
+    rpc_->transport.close();
   log_out();
   if (admin_)
     admin_->close();
@@ -71,7 +55,7 @@ served_client::~served_client() {
 
 kj::Promise<void> served_client::serve_protocol() {
   rpc_ = std::make_unique<rpc_parts>(*this, on().node().bounds().net);
-  return rpc_->network.onDisconnect();
+  return rpc_->transport.on_disconnect();
 }
 
 void served_client::open_session(std::string user, const secret& given, std::string client_name,

@@ -2,8 +2,8 @@
 // frontend, and answered when that answers.
 #pragma once
 
-#include "net/call_stream.hpp"
 #include "net/rpc/served_client.hpp"
+#include "net/transport/call_stream.hpp"
 #include "net/waybill.capnp.h"
 
 namespace waybill::rpc {

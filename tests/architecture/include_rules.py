@@ -21,7 +21,7 @@ STORE = NOUNS | {"storage/store.hpp", "storage/checkpoint_codec.hpp"}
 MODEL = NOUNS | {"net/model/"}
 JOBS = {"storage/job_queue.hpp"}
 SCHEMA = {"net/waybill.capnp.h", "storage/format.capnp.h"}
-BOTH_ENDS = {"net/call_stream.hpp", "net/message_line.hpp", "net/plain_words.hpp", "net/wake_signal.hpp",
+BOTH_ENDS = {"net/loop_event.hpp", "net/transport/", "net/plain_words.hpp", "net/wake_signal.hpp",
              "net/watch_for_silence.hpp"}
 # Of TLS, what needs no KJ.
 TLS = {f"tls/{name}.hpp" for name in ("authority", "certificate", "keys", "socket_peer", "socket_session")}
@@ -87,10 +87,10 @@ PARTS = {
     "net/model/": NOUNS,
     "net/wire_": MODEL | SCHEMA,
     "net/listening.hpp": {"net/plain_words.hpp", "storage/model/"},
-    "net/call_stream.": SCHEMA,
-    "net/message_line.hpp": SCHEMA,
+    "net/transport/": NOUNS | SCHEMA | {"net/loop_event.hpp"},
+    "net/loop_event.hpp": set(),
     "net/plain_words.hpp": set(),
-    "net/wake_signal.hpp": set(),
+    "net/wake_signal.hpp": {"net/loop_event.hpp"},
     "net/watch_for_silence.hpp": set(),
     "storage/amqp/": NOUNS,
     "storage/kafka/": NOUNS | {"storage/format.capnp.h", "storage/amqp/names.hpp"},

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "net/waybill.capnp.h"
+#include "storage/model/types.hpp"
 
-#include <capnp/rpc-twoparty.h>
 #include <kj/function.h>
 
 #include <functional>
@@ -13,13 +13,12 @@
 
 namespace waybill {
 
-/// Lies between the RPC system and its stream, and takes the frames out. Capabilities share it,
-/// because they may outlive their connection.
-class call_stream final : public capnp::MessageStream,
-                          public std::enable_shared_from_this<call_stream> {
+class rpc_connection;
+
+/// Capabilities share it, because they may outlive their connection.
+class call_stream final : public std::enable_shared_from_this<call_stream> {
 public:
   using frame_writer = kj::FunctionParam<void(wire::StreamFrame::Builder)>;
-  using segments = kj::ArrayPtr<const kj::ArrayPtr<const capnp::word>>;
 
   /// Answers one call of the peer; with `failed`, if it is destroyed unused.
   class responder {
@@ -47,16 +46,18 @@ public:
     target(const target&) = delete;
     target& operator=(const target&) = delete;
     [[nodiscard]] std::uint64_t id() const { return id_; }
+    /// For the handler: `message_input::take` of a part of its frame, which is invalid afterwards.
+    [[nodiscard]] shared_bytes keep(std::string_view part) const;
 
   private:
     std::shared_ptr<call_stream> over_;
     std::uint64_t id_;
   };
 
-  struct response {
-    wire::StreamFrame::Reader frame;       ///< of the kind that answers the call
-    kj::Own<capnp::MessageReader> message; ///< holds `frame`
-  };
+  /// Gets a frame of the kind that answers the call, valid during this call, or else a failure.
+  using response_handler =
+      std::function<void(wire::StreamFrame::Reader, const kj::Exception* failure)>;
+  using response = kj::Own<wire::StreamFrame::Reader>; ///< empty for a delivery
 
   /// A target of the peer. False: the peer takes no frames.
   struct remote {
@@ -66,47 +67,33 @@ public:
     explicit operator bool() const { return id != 0; }
     /// Fails like an RPC call, with DISCONNECTED at the connection's end. It cannot be cancelled.
     /// @param words about what `write` needs
+    /// @param then is called once; at once if the connection has ended
+    void call(std::size_t words, frame_writer write, response_handler then) const;
     [[nodiscard]] kj::Promise<response> call(std::size_t words, frame_writer write) const;
   };
 
-  /// @param inner must outlive every read and write
-  /// @param unanswered_bytes_max of the peer's calls; beyond it nothing is read
-  call_stream(capnp::MessageStream& inner, std::uint64_t unanswered_bytes_max)
-      : inner_{inner}, unanswered_bytes_max_{unanswered_bytes_max} {}
-
-  /// Frames are sent through `network`, in order with its own messages, until the result is
-  /// destroyed. That fails the calls that have no answer.
-  [[nodiscard]] std::shared_ptr<void> connect(capnp::TwoPartyVatNetwork& network);
-
-  kj::Promise<kj::Maybe<capnp::MessageReaderAndFds>>
-  tryReadMessage(kj::ArrayPtr<kj::AutoCloseFd> descriptors, capnp::ReaderOptions options,
-                 kj::ArrayPtr<capnp::word> scratch) override;
-  kj::Promise<void> writeMessage(kj::ArrayPtr<const int> descriptors, segments message) override {
-    return inner_.writeMessage(descriptors, message);
-  }
-  kj::Promise<void> writeMessages(kj::ArrayPtr<segments> messages) override {
-    return inner_.writeMessages(messages);
-  }
-  kj::Maybe<int> getSendBufferSize() override { return inner_.getSendBufferSize(); }
-  kj::Promise<void> end() override { return inner_.end(); }
+  // ---- For the connection
+  explicit call_stream(rpc_connection& over) : connection_{&over} {}
+  /// Fails the calls that have no answer, and forgets the connection.
+  void disconnect();
+  /// @param bytes of the frame's message
+  void take(wire::StreamFrame::Reader frame, std::size_t bytes);
+  /// Of the peer's calls.
+  [[nodiscard]] std::uint64_t unanswered_bytes() const { return unanswered_bytes_; }
 
 private:
   struct pending_call {
     wire::StreamFrame::Which kind;
-    kj::Own<kj::PromiseFulfiller<response>> caller;
+    response_handler then;
   };
 
-  void send(std::size_t words, frame_writer write);
-  void take(wire::StreamFrame::Reader frame, kj::Own<capnp::MessageReader> message);
+  template <class Write>
+  void send(std::size_t words, Write write);
 
-  capnp::MessageStream& inner_;
-  const std::uint64_t unanswered_bytes_max_;
-  capnp::TwoPartyVatNetwork* network_ = nullptr;                    ///< null: not connected
-  capnp::TwoPartyVatNetworkBase::Connection* connection_ = nullptr; ///< a part of `network_`
+  rpc_connection* connection_; ///< null: it has ended
   std::uint64_t last_target_ = 0, last_call_ = 0, unanswered_bytes_ = 0;
   std::unordered_map<std::uint64_t, handler> targets_;
   std::unordered_map<std::uint64_t, pending_call> calls_;
-  kj::Own<kj::PromiseFulfiller<void>> paused_reader_;
 };
 
 } // namespace waybill
