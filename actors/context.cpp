@@ -4,6 +4,7 @@
 #include "actors/backlog_board.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "actors/peer_board.hpp"
+#include "actors/turn_time.hpp"
 #include "storage/model/older_peers.hpp"
 
 namespace waybill {
@@ -22,7 +23,8 @@ node_record with_versions(node_record record, const node_context& node) {
 }
 
 moment now_of(caf::local_actor& self) {
-  return {std::chrono::duration_cast<milliseconds>(self.clock().now().time_since_epoch()),
+  turn_time = self.clock().now();
+  return {std::chrono::duration_cast<milliseconds>(turn_time.time_since_epoch()),
           std::chrono::time_point_cast<milliseconds>(std::chrono::system_clock::now())};
 }
 

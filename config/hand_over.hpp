@@ -10,6 +10,7 @@
 #include "config/lent_thread.hpp"
 
 #include <caf/policy/unprofiled.hpp>
+#include <caf/scheduled_actor.hpp>
 #include <caf/scheduler/coordinator.hpp>
 #include <caf/scoped_execution_unit.hpp>
 
@@ -47,7 +48,8 @@ public:
   template <class Coordinator>
   void central_enqueue(Coordinator* self, job what) {
     auto& all = d(self);
-    if (lent_thread::borrow(what, all.lent))
+    if (what->subtype() == caf::resumable::scheduled_actor &&
+        lent_thread::borrow(what, *static_cast<caf::scheduled_actor*>(what), all.lent))
       return;
     bool wake = false;
     {

@@ -1,8 +1,8 @@
 // A thread that is no worker runs the actors that it gives work, and so wakes no worker for them.
 //
-// Waking a thread costs more than a small batch does (docs/performance.md). The server's loop, the
-// links and the storage writer each hand over just before they sleep. So they lend themselves for
-// that moment. Only the policy `hand_over` borrows; under the others nothing changes.
+// Waking a thread costs more than a batch does whose bytes are in this core's cache. So the
+// server's loop, the links and the storage writer lend themselves when they hand over. Only the
+// policy `hand_over` borrows; under the others nothing changes.
 #pragma once
 
 #include <caf/abstract_actor.hpp>
@@ -38,7 +38,7 @@ private:
 class lent_thread {
 public:
   /// More input is worth a wake-up, and a second processor.
-  static constexpr std::uint64_t input_bytes_max = 32 * 1'024;
+  static constexpr std::uint64_t input_bytes_max = 1u << 20;
   /// Further actors, and further messages of one actor, are left to the workers.
   static constexpr std::size_t actors_max = 6, messages_max = 8;
 
@@ -53,7 +53,7 @@ public:
 
   /// @param input_bytes that the actors are given
   explicit lent_thread(std::uint64_t input_bytes) {
-    if (!current_ && input_bytes <= input_bytes_max && budget_.allows(loan_budget::clock::now()))
+    if (!current_ && input_bytes <= input_bytes_max && is_within_budget())
       current_ = this;
   }
   ~lent_thread() {
@@ -67,17 +67,18 @@ public:
   lent_thread(const lent_thread&) = delete;
   lent_thread& operator=(const lent_thread&) = delete;
 
+  /// The thread has work of its own waiting, so such loans get only a twelfth of its time.
+  void delays_own_work() { weight_ = 4; }
+
   /// Lets lent threads run this actor; others never run there. It is for the project's actors on a
   /// message's way, whose steps are short. The actor calls it itself.
   static void admit(caf::abstract_actor& self) { self.setf(admitted_flag); }
 
   /// For the scheduler. @param unit outlives the job, and any thread may use it
   /// @returns whether this thread will run the job
-  [[nodiscard]] static bool borrow(caf::resumable* job, caf::execution_unit& unit) {
-    if (!current_ || current_->count_ == actors_max)
-      return false;
-    const auto* const actor = dynamic_cast<const caf::abstract_actor*>(job);
-    if (!actor || !actor->getf(admitted_flag))
+  [[nodiscard]] static bool borrow(caf::resumable* job, const caf::abstract_actor& actor,
+                                   caf::execution_unit& unit) {
+    if (!current_ || current_->count_ == actors_max || !actor.getf(admitted_flag))
       return false;
     current_->jobs_[current_->count_++] = {job, &unit};
     return true;
@@ -93,6 +94,10 @@ public:
 private:
   static constexpr int admitted_flag = 0x0010'0000; ///< a bit that CAF 0.17 does not use
 
+  static bool is_within_budget() {
+    return budget_.allows(last_loan_) || budget_.allows(loan_budget::clock::now());
+  }
+
   void run_actors() {
     if (count_ == 0)
       return;
@@ -107,13 +112,16 @@ private:
       unit->exec_later(job);
       current_ = this;
     }
-    budget_.spent(began, loan_budget::clock::now() - began);
+    last_loan_ = loan_budget::clock::now();
+    budget_.spent(began, weight_ * (last_loan_ - began));
   }
 
   static inline thread_local lent_thread* current_ = nullptr;
   static inline thread_local loan_budget budget_;
+  static inline thread_local loan_budget::clock::time_point last_loan_; ///< its end
   std::array<std::pair<caf::resumable*, caf::execution_unit*>, actors_max> jobs_{};
   std::size_t count_ = 0;
+  int weight_ = 1;
   std::shared_ptr<errand> errand_;
 };
 

@@ -202,7 +202,11 @@ bool link::read_once(milliseconds now) {
       return refuse(*std::move(why));
     }
   there_ += *count;
-  const lent_thread here{there_ + gathering_.gathered()};
+  // A follower may have to decompress what comes, and heartbeats wait for this thread.
+  constexpr std::size_t inline_bytes_max = 32u << 10;
+  std::optional<lent_thread> here;
+  if (const auto bytes = there_ + gathering_.gathered(); bytes <= inline_bytes_max)
+    here.emplace(bytes);
   const auto done = gathering_.read({came_.data(), there_},
                                     [this](std::string_view message) { return take(message); });
   if (done.why)

@@ -63,6 +63,7 @@ struct storage_writer_state {
   std::vector<caf::typed_response_promise<done>> records;
   std::vector<checkpoint_waiting> checkpoints;
   write_set gathered; ///< records and promises; entries stay in `appends` until they are written
+  write_set together; ///< the entries of the commit at hand; a member, so that its memory is reused
   bool flush_armed = false;
   std::optional<disk_monitor> disk;
   std::optional<filling_writer> fillings;
@@ -101,16 +102,19 @@ struct storage_writer_state {
     if (what.front().written < promised_of(partition))
       return not_taken(bytes_of(what),
                        {ec::not_leader, "a later epoch of this partition has begun"});
-    return append_later(partition, what);
+    return add_to_commit(partition, what);
   }
 
-  caf::result<log_index> append_later(partition_id partition, entries& what) {
+  caf::result<log_index> add_to_commit(partition_id partition, entries& what) {
     const auto bytes = bytes_of(what);
     if (const auto full = refused.find(partition); full != refused.end())
       return not_taken(bytes, full->second);
     auto answer = self->make_response_promise<log_index>();
     appends.push_back({partition, std::move(what), bytes, answer});
-    arm_flush();
+    if (self->mailbox().empty()) // nothing could join this commit
+      flush();
+    else
+      arm_flush();
     return answer;
   }
 
@@ -120,7 +124,7 @@ struct storage_writer_state {
     if (what.sender != promised_of(what.partition))
       return not_taken(bytes_of(what.what),
                        {ec::not_leader, "another epoch of this partition was promised"});
-    return what.drop_after ? replace(what) : append_later(what.partition, what.what);
+    return what.drop_after ? replace(what) : add_to_commit(what.partition, what.what);
   }
 
   /// Replaces the end of a follower's log that differs from its leader's. That is rare, and gets a
@@ -264,7 +268,8 @@ struct storage_writer_state {
       appends.clear();
     answer_records();
     write_checkpoints();
-    answer_promises();
+    if (!promises.empty())
+      answer_promises();
   }
 
   /// Records and promises: before any entry that rests on them.
@@ -298,7 +303,6 @@ struct storage_writer_state {
   /// @returns the first append that is not answered yet
   std::size_t write_appends(std::size_t first, write_size most) {
     WAYBILL_ASSERT(gathered.promises.empty()); // a promise is on the disk before its entries
-    write_set together;
     std::uint64_t bytes = 0;
     auto end = first;
     while (
@@ -312,6 +316,7 @@ struct storage_writer_state {
       together.entries.insert(together.entries.end(), content.begin(), content.end());
     }
     const auto written = together.entries.empty() ? result<void>{} : write(together);
+    together.entries.clear();
     if (!written && written.error().code != ec::disk_full) {
       fail(written.error());
       return end;
@@ -326,8 +331,10 @@ struct storage_writer_state {
     else
       disk->refused(written.error());
     std::optional<lent_thread> here;
-    if (end == appends.size() && self->mailbox().empty()) // else the next write comes first
+    if (end == appends.size()) // else the rest of this flush comes first
       here.emplace(bytes);
+    if (here && !self->mailbox().empty())
+      here->delays_own_work();
     for (auto each = first; each < end; ++each) {
       auto& [partition, content, size, answer] = appends[each];
       node->pending_bytes -= size;
@@ -438,6 +445,11 @@ static storage_writer_actor::behavior_type
 storage_writer(storage_writer_actor::stateful_pointer<storage_writer_state> self,
                context_ptr node) {
   self->state.self = self;
+#if CAF_LOG_LEVEL == CAF_LOG_LEVEL_QUIET
+  // CAF's logger would note under a lock which actor this thread runs, though it logs nothing.
+  if (self->getf(caf::abstract_actor::is_detached_flag))
+    caf::logger::set_current_actor_system(nullptr);
+#endif
   self->state.start(std::move(node));
   // A clean end writes the waiting data: its senders may have counted on that.
   self->set_exit_handler([self](const caf::exit_msg& m) {

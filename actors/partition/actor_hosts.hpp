@@ -5,6 +5,7 @@
 #include "actors/context.hpp"
 #include "actors/coordination/known_topics.hpp"
 #include "actors/limit_gauge.hpp"
+#include "actors/partition/pending_writes.hpp"
 #include "actors/pass_on.hpp"
 #include "actors/rules/replication/hosts.hpp"
 #include "actors/rules/replication/request_window.hpp"
@@ -190,16 +191,12 @@ public:
     const auto pending = count_pending(what);
     if (most.is_tight(pending) && !node_.pending_near.exchange(true))
       raise_alarm(*self_, near_alarm("storage.pending-bytes-max", {}, most.limit(), pending));
-    when_answered<log_index>(
-        self_->request(writer_, caf::infinite, atom::append_v, std::move(what)),
-        gate_(std::move(then)));
+    writes().request(writer_, std::move(then), atom::append_v, std::move(what));
   }
 
   void replicate(follower_write write, host_answer<log_index> then) override {
     count_pending(write.what);
-    when_answered<log_index>(
-        self_->request(writer_, caf::infinite, atom::replicate_v, std::move(write)),
-        gate_(std::move(then)));
+    writes().request(writer_, std::move(then), atom::replicate_v, std::move(write));
   }
 
   void write_checkpoint(checkpoint made, host_answer<void> then) override {
@@ -227,6 +224,8 @@ public:
   }
 
 private:
+  pending_writes& writes() { return writes_ ? *writes_ : writes_.emplace(*self_); }
+
   /// @returns the bytes that wait for the node's disk, with these
   std::uint64_t count_pending(const entries& more) {
     std::uint64_t bytes = 0;
@@ -239,6 +238,7 @@ private:
   node_context& node_;
   partition_id partition_;
   storage_writer_actor writer_;
+  std::optional<pending_writes> writes_; ///< none: this host has not written entries
   answer_gate gate_;
 };
 

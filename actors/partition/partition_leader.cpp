@@ -68,7 +68,7 @@ partition_contents contents_of(leader& lead) {
 
 } // namespace
 
-class partition_leader_state final : partition_observer {
+class partition_leader_state final : control_observer {
 public:
   static inline const char* name = "partition-leader";
 

@@ -73,7 +73,13 @@ result<std::string> changed_batch(std::string_view plain, const interception& an
 
 shared_bytes body_of(const open_producer_call& producer, const publish_request& r,
                      shared_bytes batch, std::optional<hash128> sent) {
-  publish_body body{r.producer, r.opened, r.number, r.previous, batch.view(), sent};
+  thread_local publish_body body; // only for the memory of its name
+  body = {std::move(body.producer.assign(r.producer)),
+          r.opened,
+          r.number,
+          r.previous,
+          batch.view(),
+          sent};
   if (producer.name == kafka_producer)
     body.sent = r.hash;
   if (r.is_prepared)

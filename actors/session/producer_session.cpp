@@ -9,6 +9,7 @@
 #include "actors/topic_leaders.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/spare_node.hpp"
 #include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
@@ -31,6 +32,7 @@ struct producer_session_state {
 
   producer_session_actor::stateful_pointer<producer_session_state> self;
   producer_session_args args;
+  net_limits limits; ///< of this producer
   topic_id topic;
   durability confirms = durability::replicated;
   producer_info info; ///< until the opening is answered
@@ -43,6 +45,7 @@ struct producer_session_state {
     ticket_ptr ticket{}; ///< of a Kafka client's batch, until the leader has it
   };
   std::map<std::uint64_t, asked> unanswered; ///< by question
+  spare_node<decltype(unanswered)> spare;
   /// A batch that an interceptor is asked about. It goes to the leader after all earlier batches.
   struct offered {
     publish_request request; ///< without its body
@@ -70,6 +73,7 @@ struct producer_session_state {
 
   void start(producer_session_args a) {
     args = std::move(a);
+    limits = limits_of_session(args.node->bounds, args.producer.name);
     interceptor = args.node->extensions.interceptor_of(topic_name());
     if (const auto why = bad_opening(args.producer, *args.node))
       return refuse(*why);
@@ -232,7 +236,6 @@ struct producer_session_state {
 
   [[nodiscard]] std::optional<failure> refusal(std::uint32_t partition,
                                                const shared_bytes& batch) const {
-    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     if (ending)
       return failure{ec::stopping, "the node is stopping; try another node, or try again later"};
     if (partition >= places.size())
@@ -284,7 +287,6 @@ struct producer_session_state {
     auto& batch = sent.bytes;
     request.is_prepared = sent.is_prepared;
     request.routed_by = sent.routed_by;
-    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     if (const auto fine = complete_request(request, batch, limits, args.producer); !fine)
       return turn_away(call, fine.error());
     if (interceptor &&
@@ -320,14 +322,14 @@ struct producer_session_state {
 
   void forward(asked waiting, publish_request&& request, shared_bytes batch) {
     const auto partition = waiting.partition;
-    unanswered.emplace(request.question, std::move(waiting));
+    spare.insert(unanswered, request.question, std::move(waiting));
     if (interceptor)
       return offer(partition, std::move(request), batch);
     request.body = body_of(args.producer, request, std::move(batch), std::nullopt);
     pass_on(places[partition], std::move(request));
   }
 
-  void pass_on(const place& to, publish_request request) {
+  void pass_on(const place& to, publish_request&& request) {
     WAYBILL_ASSERT(to.leader && unanswered.contains(request.question)); // a call awaits the answer
     const auto from = caf::actor_cast<publisher_actor>(self);
     if (auto ticket = intake ? std::move(unanswered.at(request.question).ticket) : nullptr)
@@ -427,7 +429,6 @@ struct producer_session_state {
     case verdict::change:
       break;
     }
-    const auto limits = limits_of_session(args.node->bounds, args.producer.name);
     const auto kind = kind_of(what.request);
     auto changed = changed_batch(what.plain.view(), answer, kind, limits);
     if (!changed)
@@ -449,12 +450,13 @@ struct producer_session_state {
 
   void published(publish_outcomes& outcomes) {
     for (auto& outcome : outcomes)
-      if (const auto found = unanswered.extract(outcome.question)) {
-        const auto& leader = places[found.mapped().partition].leader;
+      if (const auto found = unanswered.find(outcome.question); found != unanswered.end()) {
+        const auto what = spare.take(unanswered, found);
+        const auto& leader = places[what.partition].leader;
         outcome.elsewhere = leader && leader.node() != self->system().node();
-        outcome.messages = outcome.why.code == ec::none ? found.mapped().messages : 0;
-        count(outcome, found.mapped());
-        args.port->respond(found.mapped().call, std::move(outcome));
+        outcome.messages = outcome.why.code == ec::none ? what.messages : 0;
+        count(outcome, what);
+        args.port->respond(what.call, std::move(outcome));
       }
     end_if_idle();
   }

@@ -9,6 +9,7 @@
 #include <iostream>
 #include <thread>
 
+#include <malloc.h>
 #include <unistd.h>
 
 namespace {
@@ -29,6 +30,13 @@ sigset_t all_signals() {
   auto set = stop_signals();
   sigaddset(&set, SIGHUP);
   return set;
+}
+
+/// By default glibc returns the memory of two batches to the kernel, and the next ones then wait
+/// for a fault on each page.
+void keep_batch_memory() {
+  ::mallopt(M_MMAP_THRESHOLD, 4 << 20);  // NOLINT(concurrency-mt-unsafe): there is one thread yet
+  ::mallopt(M_TRIM_THRESHOLD, 16 << 20); // NOLINT(concurrency-mt-unsafe)
 }
 
 /// Every user of the machine sees a process's arguments.
@@ -120,6 +128,7 @@ int run(waybill::node_config& config) {
 } // namespace
 
 int main(int argc, char** argv) {
+  keep_batch_memory();
   auto config = waybill::node_config::parse(argc, argv);
   hide_secrets({argv, static_cast<std::size_t>(argc)});
   if (!config) {

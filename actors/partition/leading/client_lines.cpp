@@ -7,11 +7,16 @@ namespace waybill {
 
 void client_lines::publish(publish_desk& to, const publisher_actor& session,
                            const publish_request& request) {
-  const auto memory = std::make_shared<memory_reservation>(load_->memory);
-  receipt_to answer = [this, session, memory](publish_outcome outcome) {
-    receipts_[session].push_back(std::move(outcome));
+  const bool is_refused = request.refused.code != ec::none;
+  const bool has_room =
+      !is_refused && memory_reservation{load_->memory}.try_resize(request.body.size());
+  const auto bytes = has_room ? request.body.size() : 0;
+  unanswered_.resize(unanswered_.bytes() + bytes);
+  receipt_to answer = [this, session, bytes](publish_outcome outcome) {
+    unanswered_.resize(unanswered_.bytes() - bytes);
+    add_receipt(session, std::move(outcome));
   };
-  if (request.refused.code != ec::none || memory->try_resize(request.body.size()))
+  if (is_refused || has_room)
     return to.publish(request, std::move(answer));
   auto refused = request;
   refused.refused = {ec::overloaded,
@@ -28,7 +33,7 @@ void client_lines::publish(publish_desk& to, const publisher_actor& session,
   receipt_to answer = [this, session, ticket](publish_outcome outcome) {
     if (ticket->is_halted && is_backpressure(outcome.why.code))
       *ticket->is_halted = true;
-    receipts_[session].push_back(std::move(outcome));
+    add_receipt(session, std::move(outcome));
   };
   if (!ticket->is_halted || !*ticket->is_halted)
     return to.publish(request, std::move(answer),
@@ -42,6 +47,12 @@ settlement_to client_lines::settlements_for(consumer_id who) {
   return [this, session = sessions_.at(who)](settle_outcome outcome) {
     settlements_[session].push_back(std::move(outcome));
   };
+}
+
+void client_lines::add_receipt(const publisher_actor& session, publish_outcome&& outcome) {
+  if (receipts_.empty() || receipts_.back().first != session)
+    receipts_.emplace_back(session, publish_outcomes{});
+  receipts_.back().second.push_back(std::move(outcome));
 }
 
 void client_lines::send_receipts() {

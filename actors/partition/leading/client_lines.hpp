@@ -11,7 +11,7 @@
 
 namespace waybill {
 
-class client_lines final : public client_host, public partition_observer {
+class client_lines final : public client_host, public control_observer {
 public:
   explicit client_lines(const leader_scope& scope) : scope_{scope} {}
 
@@ -33,6 +33,7 @@ public:
   void send_settlements() override;
 
 private:
+  void add_receipt(const publisher_actor& session, publish_outcome&& outcome);
   void tell_lapsed(const lapsed_leases& leases) override;
   void end_subscription(consumer_id who, const failure& why) override;
   void left(consumer_id who) override;
@@ -42,7 +43,8 @@ private:
       scope_.node->loads->of(scope_.partition, *scope_.node->figures->memory);
   std::map<consumer_id, receiver_actor> sessions_;
   std::map<caf::actor_addr, consumer_id> consumers_;
-  std::map<publisher_actor, publish_outcomes> receipts_;
+  memory_reservation unanswered_{load_->memory}; ///< the batches without a ticket
+  std::vector<std::pair<publisher_actor, publish_outcomes>> receipts_;
   std::map<receiver_actor, settle_outcomes> settlements_;
 };
 

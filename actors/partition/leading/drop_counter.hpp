@@ -9,7 +9,7 @@
 
 namespace waybill {
 
-class drop_counter final : public partition_observer {
+class drop_counter final : public control_observer {
 public:
   drop_counter(const leader_scope& scope, const leader& lead)
       : counters_{*scope.node->figures->edges}, leader_{lead} {}

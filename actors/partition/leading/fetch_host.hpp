@@ -7,7 +7,7 @@
 
 namespace waybill {
 
-class fetch_host final : public partition_observer {
+class fetch_host final : public control_observer {
 public:
   fetch_host(const leader_scope& scope, served_partition& served)
       : scope_{scope}, served_{served} {}

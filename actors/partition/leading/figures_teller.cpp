@@ -6,6 +6,7 @@
 #include "actors/partition/leading/lookup_desk.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
+#include "actors/turn_time.hpp"
 
 #include <algorithm>
 
@@ -40,17 +41,15 @@ void figures_teller::leads() {
 
 void figures_teller::appended(const entry&) {
   if (tally_)
-    tally_->appended(std::chrono::steady_clock::now());
+    tally_->appended(turn_time);
 }
 
 void figures_teller::stored(log_index up_to) {
   if (tally_)
-    tally_->stored(up_to, std::chrono::steady_clock::now());
+    tally_->stored(up_to, turn_time);
 }
 
-void figures_teller::committed(log_index up_to) {
-  tally_->committed(up_to, std::chrono::steady_clock::now());
-}
+void figures_teller::committed(log_index up_to) { tally_->committed(up_to, turn_time); }
 
 void figures_teller::applied(const entry& e, const applied_entry& changes, const own_entry&) {
   if (!tally_)

@@ -7,7 +7,7 @@
 
 namespace waybill {
 
-class layout_host final : public growth_host, public compaction_host, public partition_observer {
+class layout_host final : public growth_host, public compaction_host, public control_observer {
 public:
   /// @param served need not be made yet
   layout_host(const leader_scope& scope, const served_partition& served)

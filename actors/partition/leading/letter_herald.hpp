@@ -6,7 +6,7 @@
 
 namespace waybill {
 
-class letter_herald final : public partition_observer {
+class letter_herald final : public control_observer {
 public:
   letter_herald(const leader_scope& scope, const leader& lead) : scope_{scope}, leader_{lead} {}
 

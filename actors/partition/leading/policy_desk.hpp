@@ -10,7 +10,7 @@
 
 namespace waybill {
 
-class policy_desk final : public partition_observer {
+class policy_desk final : public control_observer {
 public:
   policy_desk(const leader_scope& scope, served_partition& served, client_lines& clients)
       : scope_{scope}, served_{served}, clients_{clients} {}

@@ -10,7 +10,7 @@
 
 namespace waybill {
 
-class replica_alarms final : public partition_observer {
+class replica_alarms final : public control_observer {
 public:
   replica_alarms(const leader_scope& scope, const leader& lead);
 

@@ -9,7 +9,7 @@
 
 namespace waybill {
 
-class transaction_alarms final : public partition_observer {
+class transaction_alarms final : public control_observer {
 public:
   transaction_alarms(const leader_scope& scope, leader& lead);
 

@@ -62,6 +62,36 @@ struct pending_producer {
   std::deque<pending_batch> batches;
 };
 
+/// Both halves of one producer; either may be null.
+struct producer_view {
+  const committed_producer* known;
+  const pending_producer* waiting;
+
+  /// The newest opening in the log, which alone may publish. None: never opened, or forgotten.
+  std::optional<producer_epoch> holder() const {
+    std::optional<producer_epoch> newest;
+    if (known != nullptr)
+      newest = known->opened;
+    if (waiting != nullptr) {
+      // An uncommitted batch keeps its producer open, even if the producer was forgotten since.
+      if (!waiting->batches.empty())
+        newest = std::max(newest, std::optional{waiting->batches.back().opened});
+      if (!waiting->openings.empty())
+        newest = std::max(newest, std::optional{waiting->openings.back().opened});
+    }
+    return newest;
+  }
+
+  batch_number last_number() const {
+    batch_number highest_taken;
+    if (known != nullptr)
+      highest_taken = known->last;
+    if (waiting != nullptr && !waiting->batches.empty())
+      highest_taken = std::max(highest_taken, waiting->batches.back().number);
+    return highest_taken;
+  }
+};
+
 const remembered_batch* find_batch(const std::deque<remembered_batch>& batches,
                                    batch_number number) {
   const auto found = std::ranges::lower_bound(batches, number, {}, &remembered_batch::number);
@@ -95,6 +125,7 @@ struct producers::impl {
   using in_order_of_use = std::set<std::pair<wall_time, std::string_view>>;
   std::array<in_order_of_use, worths> by_use; ///< by `worth`
   std::map<std::string, pending_producer, std::less<>> pending;
+  decltype(pending)::node_type spare; ///< an empty one, so that a lone batch allocates nothing
   /// At least the number of every opening so far, and at most the index of the log's last entry.
   std::uint64_t highest = 0;
 
@@ -118,8 +149,9 @@ struct producers::impl {
   void settle_pending(std::string_view producer, log_index entry);
   void settle_pending(const producer_record& r);
 
-  std::optional<producer_epoch> holder(std::string_view producer) const;
-  batch_number last_number(std::string_view producer) const;
+  producer_view view_of(std::string_view producer) const {
+    return {find(producer), find_pending(producer)};
+  }
   batch_verdict judge_repeat(const batch_claim& claim) const;
 };
 
@@ -132,11 +164,16 @@ committed_producer& producers::impl::touch(std::string_view producer, wall_time 
   if (found == committed.end())
     found = committed.emplace(std::string{producer}, committed_producer{}).first;
   auto& [name, known] = *found;
-  order_of(name, known.named).erase({known.last_used, name});
+  auto use = order_of(name, known.named).extract({known.last_used, name});
   known.last_used = std::max(known.last_used, stamped);
   if (named != naming::untold)
     known.named = named;
-  order_of(name, known.named).emplace(known.last_used, name);
+  if (auto& order = order_of(name, known.named); use) {
+    use.value().first = known.last_used;
+    order.insert(std::move(use));
+  } else {
+    order.emplace(known.last_used, name);
+  }
   return known;
 }
 
@@ -168,7 +205,9 @@ void producers::impl::forget_but(std::string_view but, wall_time stamped) {
 
 void producers::impl::record(committed_producer& into, const remembered_batch& batch) const {
   const auto place =
-      std::ranges::lower_bound(into.batches, batch.number, {}, &remembered_batch::number);
+      !into.batches.empty() && into.batches.back().number < batch.number
+          ? into.batches.end()
+          : std::ranges::lower_bound(into.batches, batch.number, {}, &remembered_batch::number);
   if (place != into.batches.end() && place->number == batch.number)
     return; // the first batch's receipt was given out
   into.batches.insert(place, batch);
@@ -187,7 +226,7 @@ void producers::impl::settle_pending(std::string_view producer, log_index entry)
     batches.pop_front();
   }
   if (batches.empty() && found->second.openings.empty())
-    pending.erase(found);
+    spare = pending.extract(found);
 }
 
 void producers::impl::settle_pending(const producer_record& r) {
@@ -227,8 +266,9 @@ producers& producers::operator=(producers&&) noexcept = default;
 void producers::apply(const batch_claim& claim, const log_position& entry, message_offset first,
                       std::uint32_t messages, wall_time stamped) {
   impl_->settle_pending(claim.producer, entry.index);
-  const bool is_known = impl_->find(claim.producer) != nullptr;
+  const auto count = impl_->committed.size();
   auto& producer = impl_->touch(claim.producer, stamped);
+  const bool is_known = impl_->committed.size() == count;
   producer.opened = std::max(producer.opened, claim.opened);
   impl_->record(producer, {claim.number, claim.hash, entry, first, messages});
   if (is_known)
@@ -277,30 +317,6 @@ void producers::snapshot(partition_snapshot& into) const {
 
 // ---- The leader ---------------------------------------------------------------------------------
 
-/// The newest opening in the log, which alone may publish. None: never opened, or forgotten.
-std::optional<producer_epoch> producers::impl::holder(std::string_view producer) const {
-  std::optional<producer_epoch> newest;
-  if (const auto* known = find(producer))
-    newest = known->opened;
-  if (const auto* waiting = find_pending(producer)) {
-    // An uncommitted batch keeps its producer open, even if the producer was forgotten since.
-    if (!waiting->batches.empty())
-      newest = std::max(newest, std::optional{waiting->batches.back().opened});
-    if (!waiting->openings.empty())
-      newest = std::max(newest, std::optional{waiting->openings.back().opened});
-  }
-  return newest;
-}
-
-batch_number producers::impl::last_number(std::string_view producer) const {
-  batch_number highest_taken;
-  if (const auto* known = find(producer))
-    highest_taken = known->last;
-  if (const auto* waiting = find_pending(producer); waiting && !waiting->batches.empty())
-    highest_taken = std::max(highest_taken, waiting->batches.back().number);
-  return highest_taken;
-}
-
 /// Judges a number that is not above the last one: it gets the first answer again, or an error.
 batch_verdict producers::impl::judge_repeat(const batch_claim& claim) const {
   if (const auto* known = find(claim.producer)) {
@@ -331,7 +347,8 @@ batch_verdict producers::judge(const batch_claim& claim) const {
                                          " after " + std::to_string(claim.previous.value) + " of " +
                                          producer_label(claim.producer) +
                                          ": numbers must begin at 1 and increase"};
-  const auto holder = impl_->holder(claim.producer);
+  const auto view = impl_->view_of(claim.producer);
+  const auto holder = view.holder();
   if (holder && claim.opened < *holder)
     return failure{
         ec::fenced,
@@ -341,7 +358,7 @@ batch_verdict producers::judge(const batch_claim& claim) const {
     return failure{ec::unknown_producer,
                    producer_label(claim.producer) +
                        " is not open in this partition, or was forgotten: open it again"};
-  const auto last = impl_->last_number(claim.producer);
+  const auto last = view.last_number();
   if (claim.number <= last)
     return impl_->judge_repeat(claim);
   if (claim.previous != last)
@@ -355,6 +372,10 @@ batch_verdict producers::judge(const batch_claim& claim) const {
 
 void producers::appended(const batch_claim& claim, log_index entry) {
   auto place = impl_->pending.find(claim.producer);
+  if (place == impl_->pending.end() && impl_->spare) {
+    impl_->spare.key() = claim.producer;
+    place = impl_->pending.insert(std::move(impl_->spare)).position;
+  }
   if (place == impl_->pending.end())
     place = impl_->pending.emplace(std::string{claim.producer}, pending_producer{}).first;
   auto& batches = place->second.batches;
@@ -388,7 +409,7 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
   } else if (known && known->instance == instance) {
     return still_holder{known->opened};
   }
-  if (!impl_->holder(producer))
+  if (!impl_->view_of(producer).holder())
     return failure{ec::unknown_producer,
                    producer_label(producer) +
                        " is not open in this partition, or was forgotten: open it again"};
@@ -396,7 +417,8 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
 }
 
 void producers::appended(const producer_record& r) {
-  WAYBILL_ASSERT(std::optional{r.opened} > impl_->holder(r.producer)); // it fences older ones
+  WAYBILL_ASSERT(std::optional{r.opened} >
+                 impl_->view_of(r.producer).holder()); // it fences older ones
   impl_->highest = std::max(impl_->highest, r.opened.value);
   impl_->pending[r.producer].openings.push_back(r);
 }
@@ -408,7 +430,7 @@ std::size_t producers::count_asked_for() const {
 std::size_t producers::count() const { return impl_->committed.size(); }
 
 batch_number producers::last_number(std::string_view producer) const {
-  return impl_->last_number(producer);
+  return impl_->view_of(producer).last_number();
 }
 
 std::uint64_t producers::known_since(std::string_view producer) const {
@@ -422,7 +444,7 @@ std::uint32_t producers::first_count(std::string_view producer) const {
 }
 
 last_batch producers::last(std::string_view producer) const {
-  last_batch answer{impl_->last_number(producer), 0};
+  last_batch answer{impl_->view_of(producer).last_number(), 0};
   if (const auto* known = impl_->find(producer))
     if (const auto* batch = find_batch(known->batches, answer.number))
       answer.messages = batch->message_count;

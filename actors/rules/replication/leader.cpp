@@ -113,7 +113,8 @@ log_index leader::append(entry_kind kind, std::uint32_t messages, shared_bytes b
   const auto e = log_->append(kind, messages, std::move(body), stamp());
   commits_->appended(position_of(e));
   waits_.push_back({known, std::move(then)});
-  tell(&leader_observer::appended, e);
+  for (auto* const each : batch_observers_)
+    each->appended(e);
   unwritten_.push_back(e);
   if (!is_gathering_)
     write();
@@ -122,11 +123,13 @@ log_index leader::append(entry_kind kind, std::uint32_t messages, shared_bytes b
 
 void leader::write() {
   WAYBILL_ASSERT(!unwritten_.empty());
-  const auto written = [this, last = unwritten_.back().index](const result<log_index>& up_to) {
+  const auto written = [this, last = unwritten_.back().index](const result<log_index>& up_to,
+                                                              const moment& now) {
+    time_.set(now);
     WAYBILL_ASSERT(!up_to || *up_to >= last); // the answer covers what was handed over
     stored(up_to);
   };
-  disk_.append(std::exchange(unwritten_, {}), time_.on_answer(written));
+  disk_.append(std::exchange(unwritten_, {}), written);
   followers_.replicate();        // the followers write the entries at the same time
   if (!followers_.all().empty()) // a follower that never answers brings no event
     look_at(time_.steady() + pace().look_interval);
@@ -141,7 +144,8 @@ void leader::stored(const result<log_index>& up_to) {
   if (!up_to) // after a failed sync nobody knows what is on the disk: it is never tried again
     return step_down(up_to.error());
   const bool moved = commits_->stored(*up_to);
-  tell(&leader_observer::stored, *up_to);
+  for (auto* const each : batch_observers_)
+    each->stored(*up_to);
   if (moved)
     commit();
 }
@@ -155,7 +159,8 @@ void leader::commit() {
   WAYBILL_ASSERT(committed >= state_->at().index); // the commit index never falls
   if (!followers_.all().empty())
     look_at(time_.steady() + pace().tell_commit_after);
-  tell(&leader_observer::committed, committed);
+  for (auto* const each : batch_observers_)
+    each->committed(committed);
   while (const auto e = is_serving() ? log_->take(committed) : std::nullopt) {
     const auto who = std::move(waits_.front());
     waits_.pop_front();
@@ -173,7 +178,8 @@ void leader::apply(const entry& e, const waiting& who) {
     disk_.write_letters(outcome->letters);
   if (!outcome->pages.empty())
     disk_.write_letters(outcome->pages);
-  tell(&leader_observer::applied, e, *outcome, who.known);
+  for (auto* const each : e.kind == entry_kind::messages ? batch_observers_ : observers_)
+    each->applied(e, *outcome, who.known);
   if (who.then)
     who.then(outcome);
 }

@@ -36,7 +36,11 @@ public:
   leader(const leader&) = delete;
   leader& operator=(const leader&) = delete;
   /// Observers hear of each event in the order of these calls. @pre it has not started
-  void observe(leader_observer& observer) { observers_.push_back(&observer); }
+  void observe(leader_observer& observer) {
+    observers_.push_back(&observer);
+    if (observer.hears_batches())
+      batch_observers_.push_back(&observer);
+  }
 
   // ---- Events, from the host
   /// Promises the epoch, appends its start, and applies the log once that is committed.
@@ -164,7 +168,7 @@ private:
   record_host& coordinator_;
   leader_host& host_;
   std::function<void()> turn_;
-  std::vector<leader_observer*> observers_;
+  std::vector<leader_observer*> observers_, batch_observers_;
   event_time time_;
   phase phase_ = phase::recovering;
 

@@ -54,6 +54,8 @@ struct set_health {
 /// Hears what happens in a leader, in the order in which it happens.
 class leader_observer {
 public:
+  /// False: it hears of no `appended`, `stored` or `committed`, and of no applied `messages`.
+  [[nodiscard]] virtual bool hears_batches() const { return true; }
   /// The state is loaded. The log beyond it is applied next.
   virtual void begun() {}
   /// All entries of earlier epochs are applied, and clients are served.

@@ -7,6 +7,7 @@
 #include "actors/rules/delivery/trash_list.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/compression.hpp"
+#include "storage/model/entry_header.hpp"
 #include "storage/model/pieces.hpp"
 #include "storage/model/records_codec.hpp"
 #include "storage/model/transaction_entries.hpp"
@@ -196,7 +197,9 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
 
 void replicated_state::apply_messages(const entry& e, const own_entry& known,
                                       groups_listener* listener, applied_entry& into) {
-  const auto body = must(decode_publish_body(e.body.view()));
+  thread_local publish_body body; // only for the memory of its names
+  const auto read = read_publish_body(e.body.view(), body);
+  WAYBILL_ASSERT(read);
   if (e.message_count > 0)
     keeper_.arrived(e, highest_time_of(body));
   if (const auto key = request_key_in(body.producer))

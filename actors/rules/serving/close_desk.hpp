@@ -9,7 +9,7 @@
 
 namespace waybill {
 
-class close_desk final : public partition_observer {
+class close_desk final : public control_observer {
 public:
   explicit close_desk(const desk_context& context) : context_{context} {}
 

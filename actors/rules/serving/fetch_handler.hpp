@@ -12,7 +12,7 @@ namespace waybill {
 using entry_source = std::function<void(message_offset, std::uint64_t, host_answer<entry_list>)>;
 using time_searcher = std::function<void(time_search, answer_to<found_offset>)>;
 
-class fetch_handler final : public partition_observer {
+class fetch_handler final : public control_observer {
 public:
   /// For `delete_records`.
   static constexpr message_offset up_to_high_watermark{UINT64_MAX};

@@ -11,7 +11,7 @@
 
 namespace waybill {
 
-class fetch_history final : public partition_observer {
+class fetch_history final : public control_observer {
 public:
   explicit fetch_history(const desk_context& context) : context_{context} {}
 

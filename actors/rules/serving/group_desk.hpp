@@ -12,7 +12,7 @@
 
 namespace waybill {
 
-class group_desk final : public partition_observer {
+class group_desk final : public control_observer {
 public:
   group_desk(const desk_context& context, message_host& messages)
       : context_{context}, messages_{messages} {}

@@ -10,7 +10,7 @@
 
 namespace waybill {
 
-class group_expiry final : public partition_observer {
+class group_expiry final : public control_observer {
 public:
   group_expiry(const desk_context& context, group_desk& groups)
       : context_{context}, groups_{groups} {}

@@ -21,7 +21,7 @@ protected:
   ~growth_host() = default;
 };
 
-class growth_handler final : public partition_observer {
+class growth_handler final : public control_observer {
 public:
   /// @param host null: the topic never grows
   growth_handler(desk_context& context, growth_host* host)

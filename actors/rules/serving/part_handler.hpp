@@ -8,7 +8,7 @@
 
 namespace waybill {
 
-class part_handler final : public partition_observer {
+class part_handler final : public control_observer {
 public:
   static constexpr milliseconds check_back_interval{5'000};
 

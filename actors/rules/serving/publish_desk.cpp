@@ -157,7 +157,7 @@ void publish_desk::publish(const publish_request& request, receipt_to answer, lo
   lead.append_together([&] {
     const auto index = lead.append(kind, request.messages, request.body, count_prepared(request),
                                    {{}, request.hash, request.timed, *timed});
-    waiting.emplace_hint(waiting.end(), index, std::move(from));
+    spare_.insert(waiting, index, std::move(from));
     note_appended(request, index);
     consumers_.ride_with_batch(request.body.size());
   });
@@ -217,14 +217,14 @@ result<std::uint32_t> publish_desk::check(const publish_request& request) const 
     if (auto why = is_part_producer(request.producer) ? objection_to_part()
                                                       : objection_to_prepare(request.messages))
       return *why;
-  auto timed = check_times(request);
+  auto timed = request.timed > 0 ? check_times(request) : result<std::uint32_t>{0U};
   if (!timed)
     return timed;
   // The session of a Kafka client has waited for room.
   if (auto why =
           is_kafka_producer(request.producer) ? context_.no_disk_space() : context_.no_room())
     return *why;
-  if (auto why = no_room_for_timed(*timed))
+  if (auto why = *timed > 0 ? no_room_for_timed(*timed) : std::nullopt)
     return *why;
   return timed;
 }
@@ -244,8 +244,6 @@ length_verdict publish_desk::admit(const publish_request& request) {
 
 /// The messages are judged by the times that they would have in the log.
 result<std::uint32_t> publish_desk::check_times(const publish_request& request) const {
-  if (request.timed == 0)
-    return std::uint32_t{0};
   const auto body = decode_publish_body(request.body.view());
   if (!body)
     return body.error();
@@ -275,7 +273,7 @@ result<std::uint32_t> publish_desk::check_times(const publish_request& request) 
 std::optional<failure> publish_desk::no_room_for_timed(std::uint32_t more) const {
   const auto most = context_.bounds().delivery.timed_max;
   const auto held = context_.groups().timed_count() + timed_appended_;
-  if (more == 0 || held + more <= most)
+  if (held + more <= most)
     return std::nullopt;
   return failure{ec::overloaded,
                  context_.lead().subject() + " holds " + std::to_string(held) +
@@ -362,18 +360,18 @@ void publish_desk::confirm(const entry& e, publishers& waiting) {
   WAYBILL_ASSERT(waiting.empty() || waiting.begin()->first >= e.index);
   for (bool is_first = true; !waiting.empty() && waiting.begin()->first == e.index;
        is_first = false) {
-    const auto to = waiting.extract(waiting.begin());
+    const auto to = spare_.take(waiting, waiting.begin());
     if (is_first)
-      to.mapped().answer({to.mapped().question,
-                          {ec::none, {}},
-                          e.first_offset,
-                          position_of(e),
-                          false,
-                          false,
-                          0,
-                          to.mapped().excess});
+      to.answer({to.question,
+                 {ec::none, {}},
+                 e.first_offset,
+                 position_of(e),
+                 false,
+                 false,
+                 0,
+                 to.excess});
     else
-      confirm_again(to.mapped(), e.first_offset, position_of(e));
+      confirm_again(to, e.first_offset, position_of(e));
   }
 }
 

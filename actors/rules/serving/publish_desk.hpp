@@ -7,6 +7,7 @@
 #include "actors/rules/serving/growth_handler.hpp"
 #include "actors/rules/serving/part_handler.hpp"
 #include "actors/rules/serving/retention_watch.hpp"
+#include "storage/model/spare_node.hpp"
 
 #include <map>
 #include <optional>
@@ -86,6 +87,7 @@ private:
   growth_handler& growth_;
   client_host& clients_;
   publishers waiting_, waiting_for_disk_; ///< for the commit; for the leader's own disk
+  spare_node<publishers> spare_;
   log_index confirmed_locally_;    ///< producers of a `local` topic have their receipts up to here
   std::size_t timed_appended_ = 0; ///< messages with a time that are not committed yet
   std::size_t prepared_appended_ = 0; ///< likewise, prepared messages

@@ -75,14 +75,16 @@ void served_partition::turn() {
   if (!leader_.is_serving())
     return;
   clients_.send_receipts();
-  consumers_.pass_time();
+  const bool has_groups = context_.groups().group_count() > 0;
+  if (has_groups)
+    consumers_.pass_time();
   growth_.look();
-  if (leader_.is_leading())
+  if (has_groups && leader_.is_leading())
     consumers_.examine();
   transactions_.propose();
   consumers_.propose();
   clients_.send_settlements();
-  if (leader_.is_leading())
+  if (has_groups && leader_.is_leading())
     consumers_.deliver();
   if (leader_.is_leading())
     consumers_.enforce_limits();
@@ -96,7 +98,7 @@ void served_partition::turn() {
     leader_.rollbacks().page_out();
   history_.write_if_due();
   // A leader that stops applies no filter, so one that is due must not wake it again and again.
-  if (const auto due = leader_.leases().next_tick();
+  if (const auto due = has_groups ? leader_.leases().next_tick() : std::nullopt;
       due && (leader_.is_leading() || *due > leader_.time().steady()))
     leader_.wake_at(*due);
   context_.tell(&partition_observer::turned);

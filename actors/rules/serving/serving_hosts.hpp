@@ -163,4 +163,16 @@ protected:
   ~partition_observer() = default;
 };
 
+/// An observer that plain batches do not concern, and that a confirm therefore need not visit.
+class control_observer : public partition_observer {
+protected:
+  ~control_observer() = default;
+
+private:
+  [[nodiscard]] bool hears_batches() const final { return false; }
+  void appended(const entry& /*e*/) final {}
+  void stored(log_index /*up_to*/) final {}
+  void committed(log_index /*up_to*/) final {}
+};
+
 } // namespace waybill

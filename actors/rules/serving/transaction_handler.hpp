@@ -11,7 +11,7 @@
 
 namespace waybill {
 
-class transaction_handler final : public partition_observer {
+class transaction_handler final : public control_observer {
 public:
   transaction_handler(const desk_context& context, transaction_home& home, part_handler& parts)
       : context_{context}, home_{home}, parts_{parts} {}

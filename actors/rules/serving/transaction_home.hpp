@@ -7,7 +7,7 @@
 
 namespace waybill {
 
-class transaction_home final : public partition_observer {
+class transaction_home final : public control_observer {
 public:
   using reply = answer_to<transaction_response>;
 

@@ -7,7 +7,7 @@
 
 namespace waybill {
 
-class transaction_names final : public partition_observer {
+class transaction_names final : public control_observer {
 public:
   using reply = transaction_home::reply;
 

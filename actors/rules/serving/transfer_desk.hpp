@@ -16,7 +16,7 @@
 
 namespace waybill {
 
-class transfer_desk final : public partition_observer {
+class transfer_desk final : public control_observer {
 public:
   using offsets = letter_desk::offsets;
 
