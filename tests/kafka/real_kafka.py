@@ -26,7 +26,7 @@ JARS = {  # by their folders below opt/presto-server
 ZOOKEEPER_JAR = Path("/usr/share/java/zookeeper.jar")
 ZOOKEEPER_CLASSES = f"{ZOOKEEPER_JAR}:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar"
 # Everything else keeps Kafka's default, since the defaults are what users compare with.
-SETTINGS = {"broker.id": 1, "offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1,
+SETTINGS = {"offsets.topic.replication.factor": 1, "offsets.topic.num.partitions": 1,
             "transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1,
             "transaction.state.log.num.partitions": 1, "group.initial.rebalance.delay.ms": 500,
             "zookeeper.connection.timeout.ms": 60_000, "zookeeper.session.timeout.ms": 60_000}
@@ -79,19 +79,22 @@ def java_server(log: Path, port: int, *words: Word) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def real_kafka(cache: Path) -> Iterator[str]:
-    """One empty broker. Gives its address. It may need another moment until its metadata lists it."""
+def real_kafka(cache: Path, brokers: int = 1, settings: dict[str, object] | None = None) -> Iterator[str]:
+    """Empty brokers. Gives their addresses. They may need another moment until their metadata lists them."""
     must("Java and ZooKeeper are installed (Debian: zookeeper)", shutil.which("java") and ZOOKEEPER_JAR.exists())
     classes = ":".join(map(str, [*sorted(cached_jars(cache).glob("*.jar")), ZOOKEEPER_JAR]))
-    zookeeper_port, port = free_port(), free_port()
-    with work_folder() as work:
+    zookeeper_port, ports = free_port(), [free_port() for _ in range(brokers)]
+    with work_folder() as work, contextlib.ExitStack() as servers:
         zookeeper = write_properties(work / "zoo.cfg", {
             "dataDir": work / "zookeeper", "clientPortAddress": "127.0.0.1", "clientPort": zookeeper_port,
             "admin.enableServer": "false", "forceSync": "no", "maxSessionTimeout": 60_000})
-        broker = write_properties(work / "server.properties", {
-            "listeners": f"PLAINTEXT://127.0.0.1:{port}", "advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}",
-            "zookeeper.connect": f"127.0.0.1:{zookeeper_port}", "log.dirs": work / "kafka", **SETTINGS})
-        with (java_server(work / "zookeeper.log", zookeeper_port, "-Xmx128m", "-cp", ZOOKEEPER_CLASSES,
-                          "org.apache.zookeeper.server.ZooKeeperServerMain", zookeeper),
-              java_server(work / "kafka.log", port, "-Xmx512m", "-cp", classes, "kafka.Kafka", broker)):
-            yield f"127.0.0.1:{port}"
+        servers.enter_context(java_server(work / "zookeeper.log", zookeeper_port, "-Xmx128m", "-cp", ZOOKEEPER_CLASSES,
+                                          "org.apache.zookeeper.server.ZooKeeperServerMain", zookeeper))
+        for number, port in enumerate(ports, 1):
+            broker = write_properties(work / f"server-{number}.properties", {
+                "listeners": f"PLAINTEXT://127.0.0.1:{port}", "advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}",
+                "zookeeper.connect": f"127.0.0.1:{zookeeper_port}", "log.dirs": work / f"kafka-{number}", "broker.id": number,
+                **SETTINGS, **(settings or {})})
+            servers.enter_context(java_server(work / f"kafka-{number}.log", port, "-Xmx512m", "-cp", classes, "kafka.Kafka",
+                                              broker))
+        yield ",".join(f"127.0.0.1:{port}" for port in ports)

@@ -39,3 +39,11 @@ target_link_libraries(waybill-transaction-driver PRIVATE waybill_client)
 waybill_program_test(peers_amqp_small
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/amqp-small --bin ${PROJECT_BINARY_DIR}/apps --brokers one --rounds 1 --count 8
   PROGRAMS waybilld waybill LABELS peers)
+
+# The recorded counts are those of CI's build. Alone, because a busy node hands its work to other threads.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12[.]" AND CMAKE_UNITY_BUILD
+   AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  waybill_program_test(confirm_cost SERIAL
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/confirm-cost --bin ${PROJECT_BINARY_DIR}/apps --check
+    PROGRAMS waybilld waybill LABELS peers)
+endif()

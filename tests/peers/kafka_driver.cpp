@@ -1,5 +1,6 @@
 // The load of tests/peers/kafka: an idempotent librdkafka producer, a group's member, or both.
 // Usage: kafka_driver publish|end-to-end|replay|transact SERVERS TOPIC SIZE WINDOW SECONDS RECORDS
+//        [PARTITIONS], to which `publish` sends its records in turn
 // It ends after the seconds or the records, and prints a row as `waybill bench --json` does.
 // `transact` commits WINDOW records at a time, over four partitions.
 // With `mock` for SERVERS it uses librdkafka's mock cluster, which keeps records in memory.
@@ -28,7 +29,7 @@ struct options {
   std::string workload, servers, topic;
   std::size_t size = 0, window = 0;
   seconds duration{};
-  std::size_t records = 0;
+  std::size_t records = 0, partitions = 1;
 };
 
 void require(bool holds, const char* otherwise) {
@@ -174,7 +175,8 @@ void print_row(std::size_t records, seconds duration, std::vector<seconds> laten
 /// The clock starts after a first record, so connecting and joining are not measured.
 void publish(const options& given) {
   producer sender{given};
-  sender.send();
+  for (std::size_t each = 0; each < given.partitions; ++each)
+    sender.send(static_cast<std::int32_t>(each));
   sender.await_fewer_than(1);
   std::atomic<std::size_t> end = given.records;
   std::thread reading;
@@ -187,7 +189,7 @@ void publish(const options& given) {
   std::size_t sent = 1;
   const auto began = steady::now();
   for (auto now = began; now - began < given.duration && sent < given.records; ++sent) {
-    sender.send();
+    sender.send(static_cast<std::int32_t>(sent % given.partitions));
     sender.await_fewer_than(given.window);
     const auto before = std::exchange(now, steady::now());
     if (given.window == 1)
@@ -221,14 +223,16 @@ void replay(const options& given) {
 
 int main(int argc, char** argv) {
   const std::vector<std::string> words(argv + 1, argv + argc);
-  require(words.size() == 7, "expected WORKLOAD SERVERS TOPIC SIZE WINDOW SECONDS RECORDS");
+  require(words.size() == 7 || words.size() == 8,
+          "expected WORKLOAD SERVERS TOPIC SIZE WINDOW SECONDS RECORDS [PARTITIONS]");
   const options given{words[0],
                       words[1],
                       words[2],
                       std::stoul(words[3]),
                       std::stoul(words[4]),
                       seconds{std::stod(words[5])},
-                      std::stoul(words[6])};
+                      std::stoul(words[6]),
+                      words.size() > 7 ? std::stoul(words[7]) : 1};
   if (given.workload == "replay")
     replay(given);
   else if (given.workload == "transact")
