@@ -14,6 +14,8 @@ namespace {
 
 /// The lane of messages without a sender.
 constexpr link_lane nobodys_lane = std::numeric_limits<link_lane>::max();
+/// Enough for a follower's answer, so that its buffer need not grow field by field.
+constexpr std::size_t usual_message_bytes = 192;
 
 /// Stands for an actor of another node. CAF's own proxy forgets requests once it learns of the
 /// actor's end, so they get no answer.
@@ -193,6 +195,7 @@ bool far_actors::send(caf::mailbox_element_ptr& what, caf::actor_id to, caf::err
     if (content.match_element<caf::error>(at))
       content.get_mutable_as<caf::error>(at) = for_link(content.get_as<caf::error>(at), version());
   link_message made;
+  made.bytes.reserve(usual_message_bytes);
   head first{kind::message, to, from ? from->aid : 0, what->mid.integer_value()};
   {
     far_writer writer{&context_, made, version()};

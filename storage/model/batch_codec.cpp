@@ -9,6 +9,7 @@
 #include "storage/model/compression.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/flat_message.hpp"
+#include "storage/model/little_endian.hpp"
 #include "storage/model/records_leaves.hpp"
 #include "storage/model/text_encoding.hpp"
 
@@ -193,6 +194,18 @@ wall_time time_of(std::int64_t absolute, std::uint64_t span, wall_time stamped) 
   return moment_of(absolute);
 }
 
+/// True for a batch as all our writers begin it: one segment, the pointer to a `Batch` right behind
+/// it, and a null pointer for its times. Cap'n Proto could read a follower's batch only after a
+/// copy, because replication does not align it.
+bool surely_has_no_times(std::string_view batch) {
+  const auto word = [batch](std::size_t at) {
+    return little_endian::take<std::uint64_t>(&batch[8 * at]);
+  };
+  return batch.size() >= 32 && batch.size() % 8 == 0 &&
+         word(0) == std::uint64_t{batch.size() / 8 - 1} << 32 &&
+         word(1) == std::uint64_t{2} << 48 && word(3) == 0;
+}
+
 std::chrono::milliseconds queue_ttl_of(format::MessageTimes::Reader t) {
   return span_of(t.getInOrder() && t.getDeliverAt() == 0 && t.getDelayMs() == 0 ? t.getTtlMs() : 0);
 }
@@ -233,6 +246,8 @@ std::optional<std::string> objection_to(const message_times& times) {
 }
 
 result<timed_messages> times_of(std::string_view batch, message_offset first, wall_time stamped) {
+  if (surely_has_no_times(batch))
+    return timed_messages{};
   const auto read = [&](flat_message& in) -> result<timed_messages> {
     timed_messages found;
     for (const auto each : in.root<format::Batch>().getTimes())
