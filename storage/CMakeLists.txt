@@ -6,7 +6,7 @@ target_link_libraries(waybill_format PUBLIC CapnProto::capnp)
 # The shared words alone (model/): what the client library needs.
 add_library(waybill_nouns STATIC
   model/types.cpp model/error.cpp model/assert.cpp model/entry.cpp model/entries_codec.cpp
-  model/records_codec.cpp model/transfer_codec.cpp model/history_codec.cpp model/batch_codec.cpp
+  model/records_codec.cpp model/transfer_codec.cpp model/history_codec.cpp model/batch_codec.cpp model/batch_times.cpp
   model/compression.cpp model/entry_cache.cpp model/plain_batches.cpp model/text_encoding.cpp
   model/bytes.cpp model/origin.cpp model/encodings.cpp model/transaction_codec.cpp
   model/compaction.cpp model/layout_codec.cpp model/pieces.cpp

@@ -118,4 +118,8 @@ inline kj::ArrayPtr<const kj::byte> data_of(std::string_view bytes) {
   return kj::arrayPtr(reinterpret_cast<const kj::byte*>(bytes.data()), bytes.size());
 }
 
+/// How many messages have times (batch_times.cpp). @errors `malformed_batch`, `bad_argument`
+[[nodiscard]] result<std::uint32_t> check_times(format::Batch::Reader batch,
+                                                std::uint32_t messages);
+
 } // namespace waybill::detail

@@ -174,8 +174,9 @@ void print_row(std::size_t records, seconds duration, std::vector<seconds> laten
 
 /// The clock starts after a first record, so connecting and joining are not measured.
 void publish(const options& given) {
+  const auto partitions = given.partitions > 0 ? given.partitions : 1;
   producer sender{given};
-  for (std::size_t each = 0; each < given.partitions; ++each)
+  for (std::size_t each = 0; each < partitions; ++each)
     sender.send(static_cast<std::int32_t>(each));
   sender.await_fewer_than(1);
   std::atomic<std::size_t> end = given.records;
@@ -189,7 +190,7 @@ void publish(const options& given) {
   std::size_t sent = 1;
   const auto began = steady::now();
   for (auto now = began; now - began < given.duration && sent < given.records; ++sent) {
-    sender.send(static_cast<std::int32_t>(sent % given.partitions));
+    sender.send(static_cast<std::int32_t>(sent % partitions));
     sender.await_fewer_than(given.window);
     const auto before = std::exchange(now, steady::now());
     if (given.window == 1)

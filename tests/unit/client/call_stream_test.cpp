@@ -186,5 +186,6 @@ TEST_CASE("a malformed confirm ends its call with the connection", "[stream]") {
   });
   CHECK(s.client.on_disconnect().poll(s.scope));
   s.client.close();
-  CHECK(s.failure_of(kj::mv(answer)) == kj::Exception::Type::DISCONNECTED);
+  const auto failure = s.failure_of(kj::mv(answer));
+  CHECK(failure == kj::Exception::Type::DISCONNECTED);
 }
