@@ -6,6 +6,8 @@
 #include "net/client/wire_values.hpp"
 #include "storage/model/assert.hpp"
 
+#include <kj/debug.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -261,7 +263,12 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
       shared_from_this(), b, b->current_send, l.over, l.over->net->load(), size, *l.holder});
   const auto call = [&](auto request) {
     write_batch(request, *b, size);
-    core_->net()->tasks().add(request.send().then(
+    auto checked = request.send().then([](auto response) {
+      KJ_REQUIRE(response.hasOutcome(), "the call has ended without an outcome");
+      static_cast<void>(response.getOutcome()); // throws if it is malformed
+      return response;
+    });
+    core_->net()->tasks().add(checked.then(
         [sent](auto&& response) { sent->by->call_ended(*sent, response.getOutcome(), nullptr); },
         [sent](kj::Exception&& e) { sent->by->call_ended(*sent, {}, &e); }));
   };

@@ -35,6 +35,8 @@ struct reaction {
     held,         ///< does what was asked, and answers at `release_held`
     fault,        ///< throws
     nonsense,     ///< answers with an error of no known code
+    empty,        ///< answers without an outcome, and does nothing else
+    malformed,    ///< answers with bytes in place of an outcome, and does nothing else
     forget        ///< forgets all producers first, then as a node does
   };
   kind what = kind::proper;

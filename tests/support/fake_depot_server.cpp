@@ -72,6 +72,11 @@ public:
       return never(context);
     case kind::fault:
       KJ_FAIL_REQUIRE("as told");
+    case kind::malformed:
+      capnp::AnyStruct::Builder{context.getResults()}.getPointerSection()[0].initAs<capnp::Data>(8);
+      return kj::READY_NOW;
+    case kind::empty:
+      return kj::READY_NOW;
     case kind::forget: {
       const std::lock_guard lock{memory.mutex};
       for (auto& p : memory.topics[topic_].partitions)

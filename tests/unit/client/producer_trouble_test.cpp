@@ -33,6 +33,15 @@ TEST_CASE("a connection that breaks before or after the batch was taken changes 
   CHECK(depot.log("orders", 0) == std::vector<std::string>{"a", "b"});
 }
 
+TEST_CASE("a response without a valid outcome confirms nothing, and frees its call",
+          "[producer][trouble]") {
+  fake_depot depot{{.topics = {{"orders", 1}}, .in_flight_max = 1}};
+  depot.at_publish({{.what = GENERATE(kind::empty, kind::malformed)}});
+  client c{depot.address(), quick()};
+  c.producer("orders", patient()).send("a");
+  CHECK(depot.log("orders", 0) == std::vector<std::string>{"a"});
+}
+
 TEST_CASE("a repeat carries the number and the bytes of the first send", "[producer][trouble]") {
   fake_depot depot{{.topics = {{"orders", 1}}}};
   depot.at_publish({{}, {.what = kind::drop_after}});
