@@ -17,8 +17,6 @@ constexpr std::size_t frame_head_words = 8, usual_answer_words = 16;
 /// What a call counts as at least, for the state that it has in the node.
 constexpr std::size_t streamed_call_bytes_min = 1u << 10;
 
-kj::Exception stream_ended() { return KJ_EXCEPTION(DISCONNECTED, "the connection was closed"); }
-
 /// A missing outcome would read as `ok`. @throws kj::Exception: a confirm is malformed
 bool answers(wire::StreamFrame::Reader frame, wire::StreamFrame::Which call) {
   if (call == wire::StreamFrame::DELIVER)
@@ -29,6 +27,8 @@ bool answers(wire::StreamFrame::Reader frame, wire::StreamFrame::Which call) {
 }
 
 } // namespace
+
+kj::Exception stream_ended() { return KJ_EXCEPTION(DISCONNECTED, "the connection was closed"); }
 
 template <class Write>
 void call_stream::send(std::size_t words, Write write) {

@@ -15,6 +15,9 @@ namespace waybill {
 
 class rpc_connection;
 
+/// The failure of calls and reads on a closed connection.
+[[nodiscard]] kj::Exception stream_ended();
+
 /// Capabilities share it, because they may outlive their connection.
 class call_stream final : public std::enable_shared_from_this<call_stream> {
 public:

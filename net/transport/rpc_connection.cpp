@@ -70,7 +70,7 @@ rpc_connection::~rpc_connection() noexcept(false) {
 }
 
 void rpc_connection::close() {
-  failed(KJ_EXCEPTION(DISCONNECTED, "the connection was closed"));
+  failed(stream_ended());
   output_.close();
   calls_->disconnect();
 }
@@ -127,7 +127,7 @@ auto rpc_connection::receiveIncomingMessage() -> kj::Promise<next_message> {
 }
 
 kj::Promise<void> rpc_connection::shutdown() {
-  failed(KJ_EXCEPTION(DISCONNECTED, "the connection was closed"));
+  failed(stream_ended());
   input_.discard();
   if (options_.guard != nullptr)
     options_.guard->input_ended();
