@@ -95,6 +95,8 @@ waybill_long_run(upgrade_restore HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/restored_version_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
 waybill_long_run(upgrade_audit HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/messaging_audit_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
+waybill_long_run(upgrade_clients HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/system/growth_traffic_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
 waybill_long_run(upgrade_compose HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/containers/compose_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
 waybill_long_run(images HOURS 1 PROGRAMS installable
