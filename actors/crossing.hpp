@@ -45,7 +45,7 @@
   X(taken_message, 3)                                                                              \
   X(settle_request, 9, 7, 8)                                                                       \
   X(settle_outcome, 4, 3, 3)                                                                       \
-  X(offset_request, 9, 5, 5)                                                                       \
+  X(offset_request, 10, 5, 5)                                                                      \
   X(group_position, 4, 3, 3)                                                                       \
   /* transactions */                                                                               \
   X(transaction_decision, 3)                                                                       \
@@ -65,7 +65,7 @@
   X(client_connection, 2)                                                                          \
   X(position_number, 2)                                                                            \
   X(held_position, 5)                                                                              \
-  X(transaction_request, 19)                                                                       \
+  X(transaction_request, 20)                                                                       \
   X(described_name, 6)                                                                             \
   X(transaction_response, 8)                                                                       \
   /* administration */                                                                             \

@@ -152,11 +152,11 @@ void broker_registry::list_logs() {
     const std::lock_guard lock{guard_};
     log_identities all;
     for (const auto& topic : *answer) {
-      auto& identity = all[topic->name] = topic->id.value;
+      auto& identity = all[topic->name] = {topic->id.value};
       for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
         if (const auto found = replicas_.find(partition_key({topic->id, number}));
-            found != replicas_.end())
-          identity += found->second.forced.value;
+            found != replicas_.end() && found->second.forced != epoch{})
+          identity.forced[number] = found->second.forced;
     }
     if (all != *logs_)
       logs_ = std::make_shared<const log_identities>(std::move(all));

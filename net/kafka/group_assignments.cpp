@@ -92,7 +92,8 @@ void group_host::check_logs(const group_ptr& group) {
     return;
   for (const auto& topic : group->rules->state().topics)
     if (const auto found = logs_->find(topic);
-        found != logs_->end() && group->rules->note_log(topic, found->second, home_.now()))
+        found != logs_->end() &&
+        group->rules->note_log(topic, found->second.of_topic(), home_.now()))
       home_.node().log("the members of the Kafka group " + group_name_of(group->id) +
                        " have to join again, because the topic \"" + topic +
                        "\" was replaced, or a partition has got its leader by force");
@@ -100,7 +101,7 @@ void group_host::check_logs(const group_ptr& group) {
 
 bool group_host::add_topic(owned_group& group, const std::string& topic) const {
   const auto found = logs_->find(topic);
-  return group.rules->add_topic(topic, found == logs_->end() ? 0 : found->second);
+  return group.rules->add_topic(topic, found == logs_->end() ? 0 : found->second.of_topic());
 }
 
 } // namespace waybill::kafka

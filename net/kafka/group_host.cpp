@@ -113,9 +113,11 @@ error group_host::admit_commit(owned_group& group, group_call& call) const {
   group.used_at = now;
   call.fence = group.fence;
   call.counter = holds ? ++group.holds : 0;
-  for (const auto& each : call.topics)
+  for (const auto& each : call.topics) {
     if (!group.topics.contains(each) && add_topic(group, each))
       group.topics[each].retry_at = now + group_record_timeout; // after the commit has arrived
+    call.logs[each] = log_read_by(group.rules->state(), each, *logs_);
+  }
   return error::none;
 }
 

@@ -18,7 +18,7 @@ struct group_call {
     heartbeat,
     leave,
     attach,      ///< `topics` keep their messages; the member is removed if one of them refuses
-    commit,      ///< admits one to `topics`, and tells its `fence`
+    commit,      ///< admits one to `topics`, and tells its `fence` and `logs`
     hold,        ///< likewise within a transaction, and tells its `counter`
     raise_fence, ///< a partition has stored `fence`
     describe,    ///< tells `state`, and the subscribed `topics`
@@ -38,6 +38,7 @@ struct group_call {
   transaction_producer producer{}; ///< of a hold, like the next two
   client_connection connection{};
   std::uint64_t counter = 0;
+  log_identities logs{}; ///< that the members have read
 };
 
 /// Lives on the first loop. Its public functions are for any loop.

@@ -72,6 +72,7 @@ frontend::task<std::uint64_t> group_handler::ask_positions(requested_group& grou
                           {},
                           each.leader_epoch,
                           parsed_.requires_stable}});
+        calls.back().request.log = each.log;
         asked.push_back(&each);
       }
   auto results = co_await ask_partitions(client_.on(), &client_, std::move(calls));
@@ -110,6 +111,9 @@ frontend::task<bool> group_handler::admit_positions(requested_group& group, grou
   const auto code = co_await call_as_member(call);
   if (code != error::none)
     group.fail(code);
+  for (auto& topic : group.topics)
+    for (auto& each : topic.partitions)
+      each.log = call.logs[topic.name].of_partition(static_cast<std::uint32_t>(each.partition));
   co_return code == error::none;
 }
 

@@ -72,6 +72,7 @@ group_handler::hold_each(const transaction_request& common,
     request.position.offset = {static_cast<std::uint64_t>(each->offset)};
     request.position.metadata = each->metadata;
     request.position.leader_epoch = each->leader_epoch;
+    request.log = each->log;
     answers.push_back(client_.on().transactions().homes().call(partition, std::move(request)));
   }
   for (const auto& each : inputs) {

@@ -3,6 +3,7 @@
 
 #include "actors/rules/serving/transaction_requests.hpp"
 #include "net/frontend/client_context.hpp"
+#include "net/kafka/rules/log_identity.hpp"
 #include "storage/kafka/broker_table.hpp"
 #include "storage/kafka/wire.hpp"
 
@@ -22,8 +23,6 @@ struct request {
 /// connection is outdated, as `connection_order` says.
 using response = std::optional<std::string>;
 
-using log_identities = std::map<std::string, std::uint64_t>;
-
 /// Any thread.
 class broker_list {
 public:
@@ -36,8 +35,7 @@ public:
   /// Whether this node is in a minority that cannot reach the others, which may well be serving
   /// without it.
   [[nodiscard]] virtual bool is_cut_off() const = 0;
-  /// By topic: a number that changes when its offsets may have been given to other records, because
-  /// another topic has its name, or a leader was forced. The same pointer until one changes.
+  /// The same pointer until one changes.
   [[nodiscard]] virtual std::shared_ptr<const log_identities> logs() const = 0;
 
 protected:

@@ -1,10 +1,11 @@
 #!/usr/bin/python3
 """Clients notice a log that has changed under them, and positions never pass records that were not read."""
+import concurrent.futures
 import contextlib
 import shutil
 import time
 from pathlib import Path
-from typing import Any
+from typing import Any, Iterator
 
 from confluent_kafka import KafkaError, Producer, TopicPartition  # type: ignore[import]
 from confluent_kafka.admin import AdminClient  # type: ignore[import]
@@ -15,8 +16,8 @@ from support.checks import TIMEOUT, must, until
 from support.kafka_brokers import (audit_passes, consumer, create_topic, kafka_node, next_event, produce, run_cases, take,
                                    try_commit)
 from support.programs import Node, parse_bin
-from wire_client import (FETCH, HEARTBEAT, LIST_OFFSETS, METADATA, OFFSET_FOR_LEADER_EPOCH, WireClient, WireMember,
-                         batch_headers, coordinator_of, try_call)
+from wire_client import (FETCH, HEARTBEAT, LIST_OFFSETS, METADATA, OFFSET_COMMIT, OFFSET_FOR_LEADER_EPOCH, WireClient,
+                         WireMember, batch_headers, coordinator_of, one_partition, try_call)
 
 YEAR_2020 = 1_577_836_800
 NOT_ENOUGH_REPLICAS, UNKNOWN_MEMBER_ID, FENCED_LEADER_EPOCH, UNKNOWN_LEADER_EPOCH = 19, 25, 74, 75
@@ -62,6 +63,26 @@ def recreate(node: Node, topic: str) -> None:
     create_topic(node.kafka, topic)
 
 
+@contextlib.contextmanager
+def commits_stay_refused(address: str, member: WireMember, topic: str) -> Iterator[None]:
+    """The member commits without a pause while the body starts a new log, since its coordinator hears of that late."""
+    def final_answer() -> int | None:
+        deadline = time.monotonic() + TIMEOUT
+        while time.monotonic() < deadline:
+            with contextlib.suppress(ConnectionError), WireClient(coordinator_of(address, member.identity["group"])) as client:
+                for _ in range(100):
+                    found = client.call(OFFSET_COMMIT, 2, **member.identity, topics=one_partition(topic, offset=60))
+                    if (code := found.topics[0].partitions[0].error) in (0, UNKNOWN_MEMBER_ID):
+                        return int(code)
+        return None
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        answer = pool.submit(final_answer)
+        yield
+        must("the member is removed before an offset of the old log is stored", answer.result() == UNKNOWN_MEMBER_ID,
+             answer.result())
+
+
 def an_idempotent_producer_outlives_its_topic(node: Node) -> None:
     create_topic(node.kafka, "again")
     errors: list[Any] = []
@@ -89,7 +110,10 @@ def a_topic_that_is_replaced_makes_its_groups_start_again(node: Node) -> None:
     create_topic(node.kafka, "replaced")
     with WireMember(node.kafka, "audit", ["replaced"]) as member:
         must("a member joins", member.join_alone() == 0)
-        recreate(node, "replaced")
+        admin = AdminClient({"bootstrap.servers": node.kafka})
+        admin.delete_topics(["replaced"], operation_timeout=60)["replaced"].result()
+        with commits_stay_refused(node.kafka, member, "replaced"):
+            create_topic(node.kafka, "replaced")
         until("it is removed", lambda: member.call(HEARTBEAT, 0, **member.identity).error == UNKNOWN_MEMBER_ID)
 
 
@@ -261,8 +285,9 @@ def a_forced_leader_makes_groups_start_again_from_their_commits(binaries: Path) 
             lost = epoch_of(cluster.nodes["1"].kafka, "orders")
             cluster.wipe("1", "2")
             start_brokers(cluster)
-            until("the stale replica is forced to lead",
-                  lambda: cluster.try_call("partition", "force-leader", "orders", "0", "3", "--yes-lose-data")[0] == 0)
+            with commits_stay_refused(stale.kafka, member, "orders"):
+                until("the stale replica is forced to lead",
+                      lambda: cluster.try_call("partition", "force-leader", "orders", "0", "3", "--yes-lose-data")[0] == 0)
             produce(cluster.kafka, "orders", numbered("new", 80))
             leader = cluster.nodes[cluster.leader("orders")]
             must("the epoch rises", epoch_of(leader.kafka, "orders") > lost)
@@ -279,6 +304,7 @@ def a_forced_leader_makes_groups_start_again_from_their_commits(binaries: Path) 
                 missing.difference_update(each.value() for each in reader.consume(100, 0.1))
                 return not missing
             until("librdkafka gets every new record", has_all, details=lambda: sorted(missing))
+            until("it can commit in the new log", lambda: try_commit(reader, "orders", [0], 90))
         audit_passes(cluster)
 
 

@@ -362,6 +362,14 @@ TEST_CASE_METHOD(transaction_story, "a late position is refused after one of ano
   CHECK(code_of(call(kind::hold_position, input.id)) == ec::fenced);
 }
 
+TEST_CASE_METHOD(transaction_story, "a position in another log is not held") {
+  write_kafka();
+  request.log = input.id.topic.value + 1;
+  CHECK(code_of(call(kind::hold_position, input.id)) == ec::overloaded);
+  request.log = input.id.topic.value;
+  must(kind::hold_position, input.id);
+}
+
 TEST_CASE_METHOD(transaction_story, "an undecided output that can expire holds up its key") {
   policy_update change;
   change.ordered = true;

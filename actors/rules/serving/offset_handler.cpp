@@ -30,6 +30,8 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
     return answer(failure{ec::limit_reached, "a commit's metadata may have at most " +
                                                  std::to_string(commit_metadata_bytes_max) +
                                                  " bytes"});
+  if (const auto same = check_log(request.log); !same)
+    return answer(same.error());
   const answer_to<void> report = [this, group = request.group, what = request.what,
                                   answer](const result<void>& done) {
     if (!done)
@@ -54,6 +56,17 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
                 else
                   report(done);
               });
+}
+
+/// The group's coordinator hears of a new log later than this leader serves it. Until it has
+/// removed the members, their offsets would skip the new records.
+result<void> offset_handler::check_log(std::uint64_t log) const {
+  const auto& terms = context_.lead().terms();
+  const auto forced = terms.is_clustered ? terms.record.forced : epoch{};
+  if (log == 0 || log == terms.partition.topic.value + forced.value)
+    return {};
+  return failure{ec::overloaded, "the offset is from before " + context_.lead().subject() +
+                                     " was replaced, or got its leader by force; try again"};
 }
 
 /// A former member's hold could otherwise arrive after its successor has read the position.

@@ -70,6 +70,8 @@ std::optional<failure> part_handler::objection_to(const transaction_producer& pr
 }
 
 void part_handler::hold_position(const transaction_request& request, const reply& answer) {
+  if (const auto same = offsets_.check_log(request.log); !same)
+    return answer(same.error());
   const transaction_step step{
       .action = transaction_action::hold_position, .id = request.id, .position = request.position};
   const reply held = [this, id = request.id, answer](const result<transaction_response>& done) {

@@ -314,6 +314,9 @@ struct offset_request {
   /// with a lower fence can hold one.
   bool is_stable = false;
   std::uint32_t routed_by = 0; ///< of an attach, as in `policy_update`
+  /// Of a commit: the log that its offset refers to, as the topic's id plus the partition's forced
+  /// epoch. `overloaded` if the partition has another log. 0: any.
+  std::uint64_t log = 0;
 };
 /// The position after the request. A group that does not exist has none.
 using offset_result = group_position;

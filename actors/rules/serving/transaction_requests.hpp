@@ -68,6 +68,7 @@ struct transaction_request {
   bool may_begin = false;    ///< of a join
   bool raises_epoch = false; ///< of an end, as in KIP-890
   held_position position{};
+  std::uint64_t log = 0; ///< of that position, as in `offset_request`
 };
 
 struct described_name {

@@ -14,6 +14,7 @@ struct partition_position {
   std::string metadata{};
   error code = error::none;
   std::int32_t leader_epoch = -1;
+  std::uint64_t log = 0; ///< not on the wire: `offset_request::log`, once the commit is admitted
 };
 struct topic_positions {
   std::string name{};

@@ -1,5 +1,6 @@
 // The state machine of a Kafka group, in chosen histories and in random ones.
 #include "net/kafka/rules/group_coordinator.hpp"
+#include "net/kafka/rules/log_identity.hpp"
 #include "tests/support/histories.hpp"
 
 #include <catch2/catch.hpp>
@@ -224,6 +225,23 @@ void behave(test_group& group, test_member& member) {
     group.join(member);
   else
     group.sync(member);
+}
+
+TEST_CASE("a member's commit names the log that its group has noted") {
+  log_identities logs{{"orders", {1'000, {{1, epoch{20}}, {2, epoch{30}}}}}};
+  group_state group;
+  group.logs["orders"] = logs["orders"].of_topic();
+  const auto named = [&](std::uint32_t partition) {
+    return log_read_by(group, "orders", logs).of_partition(partition);
+  };
+  CHECK(named(1) == 0); // without members, the commit is a tool's
+  group.members.try_emplace("member");
+  CHECK(named(0) == 1'000);
+  CHECK(named(1) == 1'020);
+  logs["orders"].forced[1] = epoch{40};
+  CHECK(named(1) == 1'050);
+  logs.clear();
+  CHECK(named(1) == 1'050);
 }
 
 TEST_CASE("After any history a group answers every request once, and becomes stable") {
