@@ -71,6 +71,7 @@ class Group:
     protected: set[int] = dataclasses.field(default_factory=set)  # what was here while it had such an exchange
     has_kept_letters: bool = False  # without a route; RabbitMQ drops those
     has_extra_letters: bool = False  # it has received such letters, which take room
+    has_requeued: bool = False  # a consumer may have rejected a message with `requeue`
     has_met_full_target: bool = False  # later dead letters wait behind those that RabbitMQ has dropped
     is_fragile: bool = False  # it has so few attempts that any message may die
     is_jumbled: bool = False  # nobody knows which messages are the oldest
@@ -243,6 +244,7 @@ class Topic:
             elif answered and all(leases):
                 group.rejected |= numbers - group.protected
         elif numbers:
+            group.has_requeued |= outcome == "requeue"
             group.is_jumbled |= "max-priority" in self.arguments  # a requeued message is the oldest
             for message in [] if group.ordered else self.messages:
                 message.in_turn &= message.number not in numbers
@@ -331,6 +333,8 @@ class Oracle:
             queue.protected |= queue.debts.keys()
         expired = {number for number, at in queue.expires_at.items() if at <= now}
         overflowed = set(overflowing(queue, settings))
+        if topic.kind == "quorum" and queue.has_requeued and "delivery-limit" not in settings and overflowed - queue.dying:
+            self.incomparable.add(topic.name)  # RabbitMQ requeues at the tail, so other messages are its oldest
         if overflowed and ("max-priority" in settings or queue.has_extra_letters) or topic.name in self.incomparable:
             self.incomparable |= {topic.name, target or topic.name}
         for why, numbers in (EXPIRED, expired), (OVERFLOW, overflowed):

@@ -150,6 +150,17 @@ class Queues(Case):
         self.oracle.apply_settings(0)
         self.assertEqual(self.oracle.incomparable, {"ranked", "failed"})
 
+    def test_a_quorum_queue_is_comparable_until_it_overflows_after_a_requeue(self) -> None:
+        queues = [self.queue(name, {"max-length": 2}) for name in ("classic", "quorum")]
+        for incomparable in set(), {"quorum"}:
+            for queue in queues:
+                queue.kind = queue.name
+                self.publish(queue, 3)
+                self.oracle.apply_settings(0)
+                queue.settle(QUEUE, {self.sent}, "requeue", True)
+            self.oracle.apply_settings(0)
+            self.assertEqual(self.oracle.incomparable, incomparable)
+
     def test_a_queue_is_comparable_until_it_overflows_with_letters_that_had_no_route(self) -> None:
         self.publish(self.queue("jobs", {"message-ttl": 1000, "dead-letter-routing-key": "failed"}), 1)
         self.oracle.apply_settings(2)

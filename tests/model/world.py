@@ -208,6 +208,8 @@ class World:
         if isinstance(holder, amqp.Holder) and holder.connection is not self.owner:
             holder.connection.close()
         self.note_outcome(holder.reading)
+        if outcome != "disconnect" and (group := self.oracle.topics[holder.reading.topic].groups.get(holder.reading.group)):
+            group.has_requeued = True  # pika rejects what arrives while it closes
         self.check_owner()
 
     def check_owner(self) -> None:
