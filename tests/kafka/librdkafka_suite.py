@@ -33,8 +33,10 @@ EXPECTED = Path(__file__).with_name("librdkafka_expected.txt")
 KAFKA_VERSION = "3.6.0"  # whose API versions are closest to ours; the suite expects parts of KIP-848 of later ones
 # A test ends at its first failure. These have many cases, which therefore run one by one.
 SPLIT = {"0081_admin": r"^ +(do_test_(?!apis)\w+)\(", "0113_cooperative_rebalance": r"^ +([a-z]_\w+)\("}
-# Hundreds of partitions would time others out, and 0103 gives the client's own thread 1 ms to answer.
-ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions", "0103_transactions")
+# Hundreds of partitions would time others out, and 0103 gives the client's own thread 1 ms to answer. 0055 measures
+# latency. 0033's consumer creates its topics again if it refreshes its metadata while they are being deleted.
+ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions", "0033_regex_subscribe", "0055_producer_latency",
+         "0103_transactions")
 WITH_LOGIN = ("0135", "0142")  # without one they skip themselves
 WITH_MARKERS = ("0061", "0103", "0137")  # their last cases count the offsets that ends of transactions take
 WITH_SCRIPT = ("0045", "0077")  # they call kafka-topics.sh
