@@ -23,6 +23,8 @@ BASE = "scripts/tidy-base.txt"
 CPP = "*.[ch]pp"
 # No check applies to an empty line or a comment. An #include is compiled by the build.
 NO_CODE = re.compile(r"\s*($|//|#include\b|#pragma once)")
+# Headers that compile only as a part of another.
+INCLUDED_BY = {"actors/crossing.hpp": "actors/messages.hpp"}
 CACHE_DAYS = 30
 # The static analyzer reads every function of a changed file. To be quicker, it follows only calls of small ones.
 SHALLOW = ["-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"]
@@ -140,7 +142,7 @@ class Reader:
             return Path(unit.chosen[0]).resolve()
         # Only in a file of this name does the static analyzer follow the functions of included sources.
         main = self.build / "tidy-units" / f"UnifiedSource-{unit.chosen[0].replace('/', '-')}.cpp"
-        main.write_text("".join(f'#include "{Path(file).resolve()}"\n' for file in unit.chosen))
+        main.write_text("".join(f'#include "{Path(INCLUDED_BY.get(file, file)).resolve()}"\n' for file in unit.chosen))
         return main
 
     def command(self, unit: Unit, main: Path) -> list[str]:

@@ -78,6 +78,13 @@ class TidyTest(unittest.TestCase):
                 self.assertIn(f"{file}:1:", self.tidy(1))
                 git("stash", "--include-untracked")
 
+    def test_a_header_that_is_part_of_another_is_read_through_it(self) -> None:
+        commit({"actors/messages.hpp": '#include "net/types.hpp"\n#include "actors/crossing.hpp"\n',
+                "actors/crossing.hpp": "handle crossed();\n"})
+        self.tidy(0)
+        write({"actors/crossing.hpp": FAULTY.format("crossed")})
+        self.assertIn("actors/crossing.hpp:1:", self.tidy(1))
+
     def test_the_analyzer_follows_the_sources_of_a_unit(self) -> None:
         write({"net/a.cpp": CLEAN.format("a"), "net/b.cpp": DIVISION})
         self.assertEqual(self.tidy(0, "--list"), "net/a.cpp net/b.cpp\n")
