@@ -92,7 +92,8 @@ def round_trip(first: Broker, second: Broker) -> None:
     for line in ("topic create orders", "user add shop", "amqp exchange declare events", "amqp bind events to mail by user.*"):
         until(f"the access log has {line}", lambda: f'"what":"{line}' in first.log.read_text())
     credentials = pika.PlainCredentials("mailer", PASSWORD)
-    with pika.BlockingConnection(pika.ConnectionParameters(*first.amqp.split(":"), credentials=credentials)) as connection:
+    parameters = pika.ConnectionParameters(*first.amqp.split(":"), credentials=credentials, stack_timeout=60)
+    with pika.BlockingConnection(parameters) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         channel.basic_publish("events", "user.created", "hello", mandatory=True)

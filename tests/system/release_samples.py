@@ -102,7 +102,9 @@ def single_node(binaries: pathlib.Path, data: pathlib.Path, *flags: str) -> Iter
 
 @contextlib.contextmanager
 def channel_to(address: str, vhost: str = "%2F") -> Iterator[Any]:
-    with pika.BlockingConnection(pika.URLParameters(f"amqp://{USER}:{PASSWORD}@{address}/{vhost}")) as connection:
+    # A node allows a password check a minute, and pika by default 15 s.
+    url = f"amqp://{USER}:{PASSWORD}@{address}/{vhost}?stack_timeout=60"
+    with pika.BlockingConnection(pika.URLParameters(url)) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         yield channel

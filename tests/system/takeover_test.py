@@ -25,7 +25,8 @@ PASSWORD = "only-the-first-site-was-told"
 @contextlib.contextmanager
 def channel_to(site: Cluster) -> Iterator[Any]:
     """To the last node, which has no standby's directory."""
-    with pika.BlockingConnection(pika.URLParameters(f"amqp://shop:{PASSWORD}@{site.nodes['3'].amqp}")) as connection:
+    url = f"amqp://shop:{PASSWORD}@{site.nodes['3'].amqp}?stack_timeout=60"
+    with pika.BlockingConnection(pika.URLParameters(url)) as connection:
         channel = connection.channel()
         channel.confirm_delivery()
         yield channel
@@ -63,7 +64,7 @@ def has_on_disk(directory: pathlib.Path, body: str) -> bool:
 def take_over(site: Cluster, has_early_client: bool) -> None:
     def has_access_log() -> bool:
         with contextlib.suppress(pika.exceptions.AMQPError):
-            pika.BlockingConnection(pika.URLParameters(f"amqp://shop:wrong@{site.nodes['1'].amqp}"))
+            pika.BlockingConnection(pika.URLParameters(f"amqp://shop:wrong@{site.nodes['1'].amqp}?stack_timeout=60"))
         return site.try_call("topic", "describe", "waybill.access")[0] == 0
     site.start()
     site.await_answers()

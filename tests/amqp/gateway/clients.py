@@ -14,6 +14,7 @@ Channel = Any
 
 def connect(address: str, user: str = "guest", secret: str = "guest", vhost: str = "/", **more: Any) -> Any:
     host, port = address.rsplit(":", 1)
+    more.setdefault("stack_timeout", 60)  # as long as a node allows a password check
     return pika.BlockingConnection(pika.ConnectionParameters(host, int(port), vhost, pika.PlainCredentials(user, secret), **more))
 
 
