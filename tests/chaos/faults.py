@@ -126,12 +126,19 @@ def failing_sync(scene, nodes, _line):
     for node in nodes:
         process = scene.cluster.processes[node]
         process.wanted = False
+        failed = scene.cluster.work / f"sync-faults-{node}.failed"
+        shutil.rmtree(failed, ignore_errors=True)
         scene.cluster.have_syncs(node, 0, errno.EIO)
+        # A node syncs nothing while other faults stall all its partitions.
+        deadline = time.monotonic() + IN_SYNC_PATIENCE
+        while process.is_running() and not failed.exists() and time.monotonic() < deadline:
+            time.sleep(0.05)
         deadline = time.monotonic() + 20
         while process.is_running() and time.monotonic() < deadline:
             time.sleep(0.05)
         if process.is_running():
-            scene.cluster.findings.wrong_now(f"node {node} runs on although its fdatasync fails")
+            scene.cluster.findings.wrong_now(f"node {node} runs on although its fdatasync fails" if failed.exists()
+                                             else f"node {node} has not called fdatasync for {IN_SYNC_PATIENCE} s")
             process.kill()
         scene.cluster.have_syncs(node, 0, 0)
         process.launch()

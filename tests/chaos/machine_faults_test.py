@@ -49,6 +49,11 @@ class MachineFaults(unittest.TestCase):
     def synced(self):
         return os.getxattr(self.work / "data", "user.waybill.synced")
 
+    def test_only_a_failed_sync_leaves_a_mark(self):
+        for order, has_failed in (("0 0", False), ("0 -1", False), ("0 5", True)):
+            self.sync(order)
+            self.assertEqual((self.work / "syncs.failed").exists(), has_failed, order)
+
     def test_the_wall_clock_jumps_and_the_steady_one_does_not(self):
         (self.work / "clock").write_bytes(struct.pack("=q", 0))
         jumped, passed = self.run_hurt("""

@@ -1,7 +1,7 @@
 // For LD_PRELOAD: fdatasync and fsync that take their time, fail or lie, as the first line of the
 // file WAYBILL_SYNC_FAULTS says at each call: `DELAY_MS ERRNO`; ERRNO 0 is none, -1 lies: it
 // answers at once that all is well. Without the file, or with an empty one, they are the system's
-// own.
+// own. A call that is made to fail creates the directory WAYBILL_SYNC_FAULTS.failed.
 //
 // What a file has kept for certain stands in its attribute `user.waybill.synced`: its size when the
 // last call began that succeeded. Whoever cuts the power truncates it to that.
@@ -118,7 +118,10 @@ int suffer() {
   const long delay = std::strtol(rest, &rest, 10);
   const timespec span{delay / 1'000, delay % 1'000 * 1'000'000};
   ::nanosleep(&span, nullptr);
-  return static_cast<int>(std::strtol(rest, nullptr, 10));
+  const auto error = static_cast<int>(std::strtol(rest, nullptr, 10));
+  if (error > 0)
+    ::mkdir((std::string{path} + ".failed").c_str(), S_IRWXU);
+  return error;
 }
 
 void note_synced(int file, off_t size) {
