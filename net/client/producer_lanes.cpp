@@ -264,7 +264,8 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   const auto call = [&](auto request) {
     write_batch(request, *b, size);
     auto checked = request.send().then([](auto response) {
-      KJ_REQUIRE(response.hasOutcome(), "the call has ended without an outcome");
+      if (!response.hasOutcome())
+        kj::throwFatalException(KJ_EXCEPTION(FAILED, "the call has ended without an outcome"));
       static_cast<void>(response.getOutcome()); // throws if it is malformed
       return response;
     });
