@@ -29,8 +29,9 @@ instant relay_rules::step(instant now) {
   const bool has_renewed = last_ == deed::renewing;
   charge(now);
   last_began_ = now;
-  // Otherwise a slow read or count could use up the time between all renewals.
-  last_ = has_renewed && !is_stopped_ ? work(now) : deed::none;
+  // Otherwise a slow read or count could use up the time between all renewals. But a new hold is
+  // written first: until then, later rows of its key would pass it.
+  last_ = has_renewed && !is_stopped_ && !work_->is_urgent() ? work(now) : deed::none;
   if (last_ == deed::none)
     last_ = act(now);
   if (last_ != deed::none)

@@ -1,5 +1,6 @@
 // A term's dealings with rows: which are taken, held or passed over, and how they become notes.
 #include "net/ends/relay_rules_term.hpp"
+#include "storage/model/assert.hpp"
 #include "storage/model/batch_waits.hpp"
 
 #include <algorithm>
@@ -22,6 +23,7 @@ std::size_t hash_of_key(const row_head& row) {
 // ---- taking -----------------------------------------------------------------------------------
 
 void term_work::take(const std::vector<row_head>& rows, instant now) {
+  WAYBILL_ASSERT(!is_urgent());
   for (const auto& row : rows)
     if (!taken_.contains(row.id))
       take(row, now);
