@@ -307,6 +307,28 @@ TEST_CASE("a node with a new disk does not confirm the settings of an outdated o
   CHECK(parse_topic_record(all.seen_by(2, key))->retention.age == milliseconds{0});
 }
 
+TEST_CASE("a node with a new disk is not confirmed by what a broken-off recovery wrote back") {
+  const auto wiped = GENERATE(as<std::size_t>{}, 0, 1);
+  modelled_cluster all;
+  const auto key = topic_key("orders");
+  all.put(key, to_text(topic_record{.id = topic_id{7}, .partitions = 1}));
+  all.run();
+  all.restore({});
+  for (int steps = 0; steps < 100 && all.recorded(key).empty(); ++steps)
+    all.advance(0);
+  REQUIRE(!all.recorded(key).empty());
+  for (std::size_t node = 0; node < modelled_cluster::size; ++node)
+    all.stop(node);
+  all.wipe(wiped);
+  all.start(wiped);
+  all.wait(long_time);
+  CHECK(!all.at(wiped).status().is_confirmed);
+  all.start(1 - wiped);
+  all.start(2);
+  all.wait(round_timeout);
+  CHECK(all.at(wiped).status().is_confirmed);
+}
+
 TEST_CASE("a node with a new disk is confirmed by one confirmed node") {
   modelled_cluster all;
   all.stop(1);

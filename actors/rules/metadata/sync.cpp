@@ -351,10 +351,19 @@ record_changes sync::follow(const sync_time& now) {
   return write_marker(next);
 }
 
-/// Repairs come before every marker. So a node that is named by a marker has all settings that the
-/// marker's node had.
+/// Repairs come before every numbered marker. So a node that is named by a marker has all settings
+/// that the marker's node had.
 sync_requests sync::decide(const sync_time& now) {
-  if (auto repairs = replica_.repairs(); !repairs.empty())
+  auto repairs = replica_.repairs();
+  // A blank node that found topics, and no other node, would take itself for the whole cluster.
+  if (!is_single() && markers_.empty()) {
+    sync_marker unnumbered;
+    for (const auto& node : peers())
+      unnumbered.covers[node] = {};
+    if (!unnumbered.covers.empty())
+      repairs.writes = write_marker(unnumbered);
+  }
+  if (!repairs.empty())
     return repairs;
   if (is_single()) {
     replica_.begin_marker(marker_number{number_of(now.wall)});
