@@ -329,6 +329,34 @@ TEST_CASE("a node with a new disk is not confirmed by what a broken-off recovery
   CHECK(all.at(wiped).status().is_confirmed);
 }
 
+TEST_CASE("a node with a new disk hears of its peers before it hears of their topics") {
+  modelled_cluster all;
+  const auto key = topic_key("orders");
+  all.put(key, to_text(topic_record{.id = topic_id{7}, .partitions = 1}));
+  all.run();
+  all.wipe(0);
+  all.stop(1);
+  all.stop(2);
+  all.restore({});
+  all.start(0);
+  SECTION("from a node that comes later, and dies in its recovery") {
+    all.run();
+    all.start(1);
+    for (int steps = 0; steps < 100 && all.recorded(key).empty(); ++steps)
+      all.advance(1);
+    all.stop(1);
+  }
+  SECTION("from its own former marker, which arrives during its first step") {
+    all.advance(0);
+    all.put(std::string{metadata::marker_prefix} + "0", "kind=marker;covers=0:1,0:2,;");
+    all.step(0);
+    all.put(key, all.seen_by(1, key));
+  }
+  all.wait(long_time);
+  REQUIRE(!all.seen_by(0, key).empty());
+  CHECK(!all.at(0).status().is_confirmed);
+}
+
 TEST_CASE("a node with a new disk is confirmed by one confirmed node") {
   modelled_cluster all;
   all.stop(1);

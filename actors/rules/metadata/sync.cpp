@@ -331,6 +331,8 @@ record_changes sync::follow(const sync_time& now) {
   is_confirmed_ = was_known_before_ && has_witnesses();
   auto next = replica_.marker();
   next.covers = highest_of(std::move(next.covers), covered_before_);
+  for (const auto& [node, number] : covered()) // the marker that this replaces may be the only list
+    next.covers.try_emplace(node);
   next.covers.erase(options_.node);
   if (!owes_marker(now.wall)) {
     if (next.covers != replica_.marker().covers)
@@ -351,17 +353,20 @@ record_changes sync::follow(const sync_time& now) {
   return write_marker(next);
 }
 
-/// Repairs come before every numbered marker. So a node that is named by a marker has all settings
-/// that the marker's node had.
+/// Repairs come before every new number. So a node that is named by a marker has all settings that
+/// the marker's node had.
 sync_requests sync::decide(const sync_time& now) {
   auto repairs = replica_.repairs();
   // A blank node that found topics, and no other node, would take itself for the whole cluster.
-  if (!is_single() && markers_.empty()) {
-    sync_marker unnumbered;
+  if (!replica_.is_in_step() && replica_.marker().number != marker_number{}) {
+    const auto listed = covered();
+    auto own = own_marker();
+    const auto count = own.covers.size();
     for (const auto& node : peers())
-      unnumbered.covers[node] = {};
-    if (!unnumbered.covers.empty())
-      repairs.writes = write_marker(unnumbered);
+      if (!listed.contains(node) || !listed.contains(options_.node))
+        own.covers.try_emplace(node);
+    if (own.covers.size() > count)
+      repairs.writes = write_marker(own);
   }
   if (!repairs.empty())
     return repairs;
