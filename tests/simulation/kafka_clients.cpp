@@ -16,6 +16,7 @@ namespace {
 
 constexpr place sender_place = 161, reader_place = 261;
 constexpr milliseconds kafka_timeout{60};
+constexpr std::uint64_t calls_between_repeated_commits = 256;
 
 entry_source disk_of(scene& s, hosted_leader& at) {
   return [&s, &at](message_offset from, std::uint64_t bytes, const host_answer<entry_list>& then) {
@@ -173,6 +174,9 @@ void kafka_reader::tick() {
     return;
   }
   const bool is_troubled = !scene_.is_calm;
+  // A commit of the log's end keeps undecided messages. Only another one settles them.
+  if (!is_troubled && scene_.how.trash && calls_ % calls_between_repeated_commits == 0)
+    committed_.reset();
   if (!is_attached_)
     ask({offset_request::kind::attach, group}, [this](const auto&) { is_attached_ = true; });
   else if (!position_ || (is_troubled && scene_.time.chance(200)))
