@@ -357,6 +357,42 @@ TEST_CASE("a node with a new disk hears of its peers before it hears of their to
   CHECK(!all.at(0).status().is_confirmed);
 }
 
+TEST_CASE("two nodes with new disks that confirmed each other do not confirm an outdated one") {
+  modelled_cluster all;
+  all.start(all.add_node());
+  all.start(all.add_node());
+  const auto key = topic_key("orders");
+  topic_record topic{.id = topic_id{7}, .partitions = 1, .retention = {.age = milliseconds{1}}};
+  all.put(key, to_text(topic));
+  all.run();
+  all.stop(2);
+  topic.retention.age = {};
+  all.put(key, all.at(0).records().stamped(key, to_text(topic), all.clock_of(0)));
+  all.run();
+  all.wipe(0);
+  all.wipe(1);
+  all.stop(3);
+  all.stop(4);
+  all.restore({});
+  all.pass(round_timeout);
+  all.start(0);
+  all.start(1);
+  all.run();
+  REQUIRE(all.at(0).status().is_confirmed); // nothing tells them from a new cluster
+  all.on_decided = [&](std::size_t node) {
+    const auto seen = parse_topic_record(all.recorded(key));
+    REQUIRE(!(all.at(node).status().is_confirmed && seen && seen->retention != topic.retention));
+  };
+  if (GENERATE(false, true))
+    all.stop(1);
+  for (const std::size_t node : {2U, 1U, 3U, 4U}) {
+    all.start(node);
+    all.wait(3 * round_timeout);
+  }
+  for (std::size_t node = 0; node < 5; ++node)
+    CHECK(all.at(node).status().is_confirmed);
+}
+
 TEST_CASE("a node with a new disk is confirmed by one confirmed node") {
   modelled_cluster all;
   all.stop(1);

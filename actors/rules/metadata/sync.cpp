@@ -171,6 +171,16 @@ bool sync::is_blank() const {
   return replica_.marker().number == marker_number{} || replica_.marker().as == witness::blank;
 }
 
+/// Blank nodes that meet in an emptied coordinator confirm each other, as those of a new cluster
+/// do. A peer from before the loss shows that they were not the whole cluster.
+bool sync::has_overlooked_peer() const {
+  return std::ranges::any_of(peers(), [this](const std::string& node) {
+    const auto found = markers_.find(node);
+    return !replica_.marker().covers.contains(node) &&
+           (found == markers_.end() || found->second.number == marker_number{});
+  });
+}
+
 /// A blank node may have been one of the majority that had a change, so it counts as silent.
 bool sync::has_witnesses() const {
   if (!is_known_to_most(connected_))
@@ -250,14 +260,16 @@ void sync::begin_step() {
 void sync::check(const sync_time& now) {
   const auto& stored = replica_.marker();
   const auto asked = highest(&sync_marker::asked);
-  const bool is_behind = own_marker().number < stored.number;
+  const auto own = own_marker();
+  const bool is_behind = own.number < stored.number;
   // A record without a marker may be lost or deleted. The node that made it knows.
   const bool has_doubt = is_behind || (started_ != marker_number{} && replica_.misses_unmarked());
   if (!recovery_ && has_doubt) {
     const recovery_round next{
         std::max(number_of(now.wall), std::max(asked, stored.asked).value + 1)};
     recovery_ = {asked > stored.asked ? asked : next, now.steady};
-  } else if (!recovery_ && asked > settled_) {
+  } else if (!recovery_ && (asked > settled_ || own.answered > own.settled)) {
+    // Until its marker says that the round is over, this node's removals may have been lost.
     recovery_ = {asked, now.steady};
   }
   if (!recovery_)
@@ -318,7 +330,8 @@ std::optional<record_changes> sync::recover(milliseconds steady) {
   if (!is_settled && silent > 0 &&
       (!is_majority_without(silent) || waited < options_.round_timeout))
     return record_changes{};
-  const bool is_newest = recovery_->is_behind && !is_outdated();
+  const bool has_restored = !is_settled && own.restored != marker_number{};
+  const bool is_newest = (recovery_->is_behind || has_restored) && !is_outdated();
   auto deleted = replica_.removals(is_newest ? replica::age::newest : replica::age::maybe_outdated);
   if (!deleted.empty())
     return deleted;
@@ -328,6 +341,9 @@ std::optional<record_changes> sync::recover(milliseconds steady) {
 }
 
 record_changes sync::follow(const sync_time& now) {
+  const bool is_blank_again = has_overlooked_peer();
+  if (is_blank_again)
+    connected_ = {};
   is_confirmed_ = was_known_before_ && has_witnesses();
   auto next = replica_.marker();
   next.covers = highest_of(std::move(next.covers), covered_before_);
@@ -345,7 +361,7 @@ record_changes sync::follow(const sync_time& now) {
   next.started = connected_ == marker_number{} ? next.number : connected_;
   next.asked = next.answered = next.settled = settled_;
   next.restored = own.restored;
-  next.as = is_blank() ? witness::blank : witness::ordinary;
+  next.as = is_blank() || is_blank_again ? witness::blank : witness::ordinary;
   if (is_confirmed_)
     next.as = witness::confirmed;
   replica_.begin_marker(next.number);

@@ -114,6 +114,8 @@ private:
   [[nodiscard]] std::vector<std::string> unaware_of(marker_number own) const;
   [[nodiscard]] bool is_known_to_most(marker_number own) const;
   [[nodiscard]] bool is_blank() const;
+  /// Whether another node lists a peer that neither this node nor the coordinator knows.
+  [[nodiscard]] bool has_overlooked_peer() const;
   /// Whether nodes that have kept their disks vouch for this connection.
   [[nodiscard]] bool has_witnesses() const;
   [[nodiscard]] bool owes_marker(wall_time now) const;
