@@ -365,6 +365,7 @@ TEST_CASE("two nodes with new disks that confirmed each other do not confirm an 
   topic_record topic{.id = topic_id{7}, .partitions = 1, .retention = {.age = milliseconds{1}}};
   all.put(key, to_text(topic));
   all.run();
+  const auto backup = all.backup();
   all.stop(2);
   topic.retention.age = {};
   all.put(key, all.at(0).records().stamped(key, to_text(topic), all.clock_of(0)));
@@ -379,18 +380,38 @@ TEST_CASE("two nodes with new disks that confirmed each other do not confirm an 
   all.start(1);
   all.run();
   REQUIRE(all.at(0).status().is_confirmed); // nothing tells them from a new cluster
-  all.on_decided = [&](std::size_t node) {
+  const auto check = all.on_decided = [&](std::size_t node) {
     const auto seen = parse_topic_record(all.recorded(key));
     REQUIRE(!(all.at(node).status().is_confirmed && seen && seen->retention != topic.retention));
   };
   if (GENERATE(false, true))
     all.stop(1);
+  if (GENERATE(false, true))
+    all.restore(backup);
+  all.start(2);
+  for (int steps = 0; steps < 20; ++steps) {
+    all.advance(2);
+    all.flush(0);
+    check(0);
+  }
   for (const std::size_t node : {2U, 1U, 3U, 4U}) {
     all.start(node);
     all.wait(3 * round_timeout);
   }
   for (std::size_t node = 0; node < 5; ++node)
     CHECK(all.at(node).status().is_confirmed);
+}
+
+TEST_CASE("a node that has only missed the arrival of another still counts as a witness") {
+  modelled_cluster all;
+  all.stop(2);
+  all.start(all.add_node());
+  all.run();
+  all.stop(3);
+  all.restore({});
+  all.start(2);
+  all.wait(3 * round_timeout);
+  CHECK((all.at(0).status().is_confirmed && all.at(2).status().is_confirmed));
 }
 
 TEST_CASE("a node with a new disk is confirmed by one confirmed node") {

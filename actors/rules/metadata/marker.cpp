@@ -38,6 +38,7 @@ std::string to_text(const sync_marker& what) {
   for (const auto& [node, number] : what.covers)
     text += std::to_string(number.value) + ":" + node + ",";
   text += ";witness=" + std::to_string(static_cast<int>(what.as)) + ";";
+  text += "origin=" + std::to_string(what.origin.value) + ";";
   return what.standby == 0 ? text : text + "standby=" + std::to_string(what.standby) + ";";
 }
 
@@ -58,6 +59,8 @@ sync_marker parse_marker(std::string_view text) {
     if (number("witness") == static_cast<std::uint64_t>(each))
       found.as = each;
   found.standby = number("standby");
+  const bool predates_origins = marker_field(text, "origin").empty() && found.number.value > 0;
+  found.origin = marker_number{predates_origins ? 1 : number("origin")};
   return found;
 }
 

@@ -39,13 +39,15 @@ struct sync_marker {
   witness as = witness::ordinary;
   /// If the node began as a standby: when that last read its source's records, in milliseconds.
   std::uint64_t standby = 0;
+  /// The cluster's first marker, as far as the node knows. 0: none yet; 1: one of release 0.2.0.
+  marker_number origin{};
 };
 
 /// Release 0.2.0 has markers for AMQP's records alone, and takes part in the same rounds.
 inline constexpr std::string_view marker_prefix = "amqp/nodes/";
 
 [[nodiscard]] std::string to_text(const sync_marker& what);
-/// What is missing or unreadable is zero.
+/// What is missing or unreadable is zero, except for the origin of a numbered marker.
 [[nodiscard]] sync_marker parse_marker(std::string_view text);
 /// Takes a decimal number and the character after it off the text. 0: there is no number.
 [[nodiscard]] std::uint64_t take_number(std::string_view& text);

@@ -60,6 +60,13 @@ marker_numbers sync::covered() const {
   return all;
 }
 
+marker_number sync::earliest_origin(marker_number at_most) const {
+  for (const auto& [node, each] : markers_)
+    if (each.origin != marker_number{})
+      at_most = std::min(at_most, each.origin);
+  return at_most;
+}
+
 std::vector<std::string> sync::peers() const {
   const auto newest = replica_.marker().number.value;
   std::vector<std::string> all;
@@ -75,7 +82,9 @@ bool sync::is_majority_without(std::size_t silent) const {
   return 2 * silent < peers().size() + (replica_.is_leaving(options_.node) ? 0 : 1);
 }
 
-record_changes sync::write_marker(const sync_marker& next) const {
+record_changes sync::write_marker(sync_marker next) const {
+  if (next.origin == marker_number{})
+    next.origin = replica_.marker().origin;
   return {{std::string{marker_prefix} + options_.node, own_version_, to_text(next)}};
 }
 
@@ -99,6 +108,7 @@ void sync::take_marker(const std::string& node, const coordinator_record& now) {
     own_version_ = now.version;
   else if (now.version != 0)
     replica_.note_peer(node);
+  is_confirmed_ = is_confirmed_ && !has_false_origin();
   const bool is_in_step = replica_.is_in_step();
   const bool is_lost = node == options_.node && marker.number < replica_.marker().number;
   if (is_lost && is_in_step) // somebody is removing the records, one by one
@@ -168,22 +178,20 @@ bool sync::is_known_to_most(marker_number own) const {
 }
 
 bool sync::is_blank() const {
-  return replica_.marker().number == marker_number{} || replica_.marker().as == witness::blank;
+  return replica_.marker().number == marker_number{} || replica_.marker().as == witness::blank ||
+         has_false_origin();
 }
 
-/// Blank nodes that meet in an emptied coordinator confirm each other, as those of a new cluster
-/// do. A peer from before the loss shows that they were not the whole cluster.
-bool sync::has_overlooked_peer() const {
-  return std::ranges::any_of(peers(), [this](const std::string& node) {
-    const auto found = markers_.find(node);
-    return !replica_.marker().covers.contains(node) &&
-           (found == markers_.end() || found->second.number == marker_number{});
-  });
+/// Blank nodes that meet in an emptied coordinator confirm each other, as a new cluster's do. An
+/// earlier origin shows that they were not the whole cluster.
+bool sync::has_false_origin() const {
+  const auto own = replica_.marker().origin;
+  return earliest_origin(own) < own;
 }
 
 /// A blank node may have been one of the majority that had a change, so it counts as silent.
 bool sync::has_witnesses() const {
-  if (!is_known_to_most(connected_))
+  if (!is_known_to_most(connected_) || has_false_origin())
     return false;
   const auto unaware = unaware_of(connected_);
   if (unaware.empty() || running_ == running_peers::without_markers)
@@ -229,7 +237,8 @@ bool sync::owes_marker(wall_time now) const {
     return each.first != options_.node && number_in(own.covers, each.first) < each.second.started;
   };
   return !is_marked() || connected_ == marker_number{} || own.settled < settled_ ||
-         (is_confirmed_ && is_blank()) || number_of(now - marker_refresh) > own.number.value ||
+         (is_confirmed_ && is_blank()) || has_false_origin() ||
+         number_of(now - marker_refresh) > own.number.value ||
          std::ranges::any_of(markers_, is_unnamed);
 }
 
@@ -330,7 +339,8 @@ std::optional<record_changes> sync::recover(milliseconds steady) {
   if (!is_settled && silent > 0 &&
       (!is_majority_without(silent) || waited < options_.round_timeout))
     return record_changes{};
-  const bool has_restored = !is_settled && own.restored != marker_number{};
+  const bool has_restored =
+      highest(&sync_marker::settled) < round && own.restored != marker_number{};
   const bool is_newest = (recovery_->is_behind || has_restored) && !is_outdated();
   auto deleted = replica_.removals(is_newest ? replica::age::newest : replica::age::maybe_outdated);
   if (!deleted.empty())
@@ -341,9 +351,6 @@ std::optional<record_changes> sync::recover(milliseconds steady) {
 }
 
 record_changes sync::follow(const sync_time& now) {
-  const bool is_blank_again = has_overlooked_peer();
-  if (is_blank_again)
-    connected_ = {};
   is_confirmed_ = was_known_before_ && has_witnesses();
   auto next = replica_.marker();
   next.covers = highest_of(std::move(next.covers), covered_before_);
@@ -358,10 +365,11 @@ record_changes sync::follow(const sync_time& now) {
   const auto own = own_marker();
   const auto before = std::max({highest(&sync_marker::number), next.number, begun_});
   next.number = begun_ = marker_number{std::max(number_of(now.wall), before.value + 1)};
-  next.started = connected_ == marker_number{} ? next.number : connected_;
+  next.origin = earliest_origin(next.origin == marker_number{} ? next.number : next.origin);
+  next.started = connected_ == marker_number{} || has_false_origin() ? next.number : connected_;
   next.asked = next.answered = next.settled = settled_;
   next.restored = own.restored;
-  next.as = is_blank() || is_blank_again ? witness::blank : witness::ordinary;
+  next.as = is_blank() ? witness::blank : witness::ordinary;
   if (is_confirmed_)
     next.as = witness::confirmed;
   replica_.begin_marker(next.number);

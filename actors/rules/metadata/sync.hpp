@@ -114,12 +114,12 @@ private:
   [[nodiscard]] std::vector<std::string> unaware_of(marker_number own) const;
   [[nodiscard]] bool is_known_to_most(marker_number own) const;
   [[nodiscard]] bool is_blank() const;
-  /// Whether another node lists a peer that neither this node nor the coordinator knows.
-  [[nodiscard]] bool has_overlooked_peer() const;
+  [[nodiscard]] marker_number earliest_origin(marker_number at_most) const;
+  [[nodiscard]] bool has_false_origin() const;
   /// Whether nodes that have kept their disks vouch for this connection.
   [[nodiscard]] bool has_witnesses() const;
   [[nodiscard]] bool owes_marker(wall_time now) const;
-  [[nodiscard]] record_changes write_marker(const sync_marker& next) const;
+  [[nodiscard]] record_changes write_marker(sync_marker next) const;
   /// Whether another node has written back a newer replica than this node's.
   [[nodiscard]] bool is_outdated() const;
   /// Whether such a node has answered this round, and so is about to remove what was deleted.
