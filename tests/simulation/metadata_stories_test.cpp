@@ -394,6 +394,12 @@ TEST_CASE("two nodes with new disks that confirmed each other do not confirm an 
     all.flush(0);
     check(0);
   }
+  if (GENERATE(false, true)) { // a second loss, before the first is repaired
+    all.run();
+    all.stop(2);
+    all.restore({});
+    all.wait(3 * round_timeout);
+  }
   for (const std::size_t node : {2U, 1U, 3U, 4U}) {
     all.start(node);
     all.wait(3 * round_timeout);
@@ -412,6 +418,12 @@ TEST_CASE("a node that has only missed the arrival of another still counts as a 
   all.start(2);
   all.wait(3 * round_timeout);
   CHECK((all.at(0).status().is_confirmed && all.at(2).status().is_confirmed));
+}
+
+TEST_CASE("a cluster that release 0.2.0 began has the earliest origin") {
+  CHECK(metadata::parse_marker("kind=marker;number=9;").origin.value == 1);
+  CHECK(metadata::parse_marker("kind=marker;number=0;").origin.value == 0);
+  CHECK(metadata::parse_marker("kind=marker;number=9;origin=7;").origin.value == 7);
 }
 
 TEST_CASE("a node with a new disk is confirmed by one confirmed node") {

@@ -39,7 +39,7 @@ struct sync_marker {
   witness as = witness::ordinary;
   /// If the node began as a standby: when that last read its source's records, in milliseconds.
   std::uint64_t standby = 0;
-  /// The cluster's first marker, as far as the node knows. 0: none yet; 1: one of release 0.2.0.
+  /// The cluster's first marker, as far as the node knows. 0: none yet; 1: inherited, or of 0.2.0.
   marker_number origin{};
 };
 

@@ -95,6 +95,10 @@ void sync::interrupt() {
     return;
   replica_.set_in_step(false);
   was_interrupted_ = true;
+  forget_witnesses();
+}
+
+void sync::forget_witnesses() {
   is_confirmed_ = was_known_before_ = false;
   connected_ = {};
   writing_.reset();
@@ -108,7 +112,6 @@ void sync::take_marker(const std::string& node, const coordinator_record& now) {
     own_version_ = now.version;
   else if (now.version != 0)
     replica_.note_peer(node);
-  is_confirmed_ = is_confirmed_ && !has_false_origin();
   const bool is_in_step = replica_.is_in_step();
   const bool is_lost = node == options_.node && marker.number < replica_.marker().number;
   if (is_lost && is_in_step) // somebody is removing the records, one by one
@@ -120,10 +123,26 @@ void sync::take_marker(const std::string& node, const coordinator_record& now) {
   }
 }
 
+/// Blank nodes that meet in an emptied coordinator confirm each other, as a new cluster's do. An
+/// earlier origin shows that they were not the whole cluster.
+void sync::adopt_earlier_origin() {
+  const auto origin = earliest_origin(replica_.marker().origin);
+  if (origin == replica_.marker().origin)
+    return;
+  auto next = replica_.marker();
+  next.origin = origin;
+  next.as = witness::blank;
+  for (const auto& node : peers())
+    next.covers.try_emplace(node);
+  replica_.set_marker(next);
+  forget_witnesses();
+}
+
 void sync::take(const record_news& news) {
   for (const auto& [key, now] : news) // a marker says whether the others count
     if (key.starts_with(marker_prefix) && !is_single())
       take_marker(key.substr(marker_prefix.size()), now);
+  adopt_earlier_origin();
   for (const auto& [key, now] : news)
     if (!key.starts_with(marker_prefix))
       replica_.take(key, now);
@@ -178,20 +197,12 @@ bool sync::is_known_to_most(marker_number own) const {
 }
 
 bool sync::is_blank() const {
-  return replica_.marker().number == marker_number{} || replica_.marker().as == witness::blank ||
-         has_false_origin();
-}
-
-/// Blank nodes that meet in an emptied coordinator confirm each other, as a new cluster's do. An
-/// earlier origin shows that they were not the whole cluster.
-bool sync::has_false_origin() const {
-  const auto own = replica_.marker().origin;
-  return earliest_origin(own) < own;
+  return replica_.marker().number == marker_number{} || replica_.marker().as == witness::blank;
 }
 
 /// A blank node may have been one of the majority that had a change, so it counts as silent.
 bool sync::has_witnesses() const {
-  if (!is_known_to_most(connected_) || has_false_origin())
+  if (!is_known_to_most(connected_))
     return false;
   const auto unaware = unaware_of(connected_);
   if (unaware.empty() || running_ == running_peers::without_markers)
@@ -237,8 +248,7 @@ bool sync::owes_marker(wall_time now) const {
     return each.first != options_.node && number_in(own.covers, each.first) < each.second.started;
   };
   return !is_marked() || connected_ == marker_number{} || own.settled < settled_ ||
-         (is_confirmed_ && is_blank()) || has_false_origin() ||
-         number_of(now - marker_refresh) > own.number.value ||
+         (is_confirmed_ && is_blank()) || number_of(now - marker_refresh) > own.number.value ||
          std::ranges::any_of(markers_, is_unnamed);
 }
 
@@ -365,8 +375,12 @@ record_changes sync::follow(const sync_time& now) {
   const auto own = own_marker();
   const auto before = std::max({highest(&sync_marker::number), next.number, begun_});
   next.number = begun_ = marker_number{std::max(number_of(now.wall), before.value + 1)};
-  next.origin = earliest_origin(next.origin == marker_number{} ? next.number : next.origin);
-  next.started = connected_ == marker_number{} || has_false_origin() ? next.number : connected_;
+  if (next.origin == marker_number{})
+    next.origin = earliest_origin(next.number);
+  // Standbys that take over together must not each begin a cluster.
+  if (next.origin == next.number && replica_.marker().number != marker_number{})
+    next.origin = replica_.marker().number;
+  next.started = connected_ == marker_number{} ? next.number : connected_;
   next.asked = next.answered = next.settled = settled_;
   next.restored = own.restored;
   next.as = is_blank() ? witness::blank : witness::ordinary;
@@ -421,6 +435,7 @@ void sync::end_step() {
   if (started_ == marker_number{})
     started_ = connected_;
   replica_.set_marker(*written);
+  adopt_earlier_origin();
 }
 
 } // namespace waybill::metadata

@@ -115,7 +115,8 @@ private:
   [[nodiscard]] bool is_known_to_most(marker_number own) const;
   [[nodiscard]] bool is_blank() const;
   [[nodiscard]] marker_number earliest_origin(marker_number at_most) const;
-  [[nodiscard]] bool has_false_origin() const;
+  void adopt_earlier_origin();
+  void forget_witnesses();
   /// Whether nodes that have kept their disks vouch for this connection.
   [[nodiscard]] bool has_witnesses() const;
   [[nodiscard]] bool owes_marker(wall_time now) const;
