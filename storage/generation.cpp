@@ -260,6 +260,12 @@ result<std::string> generation::entry_bytes(const table_entry& which, caching ho
   return std::move(**bytes);
 }
 
+void generation::prefetch(const table_entry& which) {
+  const std::shared_lock shared{use_};
+  if (segments_ && database_ && !destroyed_)
+    segments_->prefetch({which.sequence, which.sequence + which.bytes});
+}
+
 result<page> generation::read_page(const page_summary& summary) {
   const auto where = "page " + std::to_string(summary.number) + " of the table of " + name();
   const auto bytes = value(page_key(summary.number));

@@ -112,6 +112,8 @@ public:
   /// destroyed, and its entries were moved or dropped
   [[nodiscard]] result<std::string> entry_bytes(const table_entry& which,
                                                 caching how = caching::fill);
+  /// A hint that the entry will be read soon. Errors are left to that read.
+  void prefetch(const table_entry& which);
   [[nodiscard]] result<page> read_page(const page_summary& summary);
   /// Nothing: the generation is not sealed.
   [[nodiscard]] result<std::optional<table_of_contents>> read_table();

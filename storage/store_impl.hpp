@@ -299,6 +299,7 @@ private:
       -> result<decltype(find(std::declval<const partition_index&>(), std::declval<page_view&>()))>;
   [[nodiscard]] stretch find_stretch(const partition_index& index, log_index from,
                                      std::size_t bytes_max, page_view& pages) const;
+  void prefetch(partition_id partition, log_index from, std::size_t bytes_max) const;
   [[nodiscard]] result<entry> fetch(partition_id partition, const located& where,
                                     caching how = caching::fill) const;
   [[nodiscard]] result<std::optional<entry>> find_with(partition_id partition,

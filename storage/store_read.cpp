@@ -9,6 +9,11 @@
 namespace waybill {
 namespace {
 
+/// A reader that takes so much at once is scanning the log, as a backup or an audit does.
+constexpr std::size_t scan_bytes_min = 2U << 20U;
+/// For a smaller entry that is cached, a hint costs about as much as the read.
+constexpr std::size_t prefetch_bytes_min = 16U << 10U;
+
 failure unknown(partition_id partition) {
   return {ec::unknown_partition, "this node has no replica of partition " + name_of(partition)};
 }
@@ -119,6 +124,18 @@ result<entry> store_impl::fetch(partition_id partition, const located& where, ca
   return found;
 }
 
+/// Partitions share the journal, so the kernel cannot guess where a partition continues.
+void store_impl::prefetch(partition_id partition, log_index from, std::size_t bytes_max) const {
+  const auto found = look(partition, [&](const partition_index& index, page_view& pages) {
+    return find_stretch(index, from, bytes_max, pages);
+  });
+  if (!found)
+    return;
+  for (const auto& each : found->entries)
+    if (each.what.bytes >= prefetch_bytes_min)
+      each.where->prefetch(each.what);
+}
+
 result<std::vector<entry>> store_impl::read(partition_id partition, log_index from,
                                             std::size_t bytes_max) const {
   std::vector<entry> entries;
@@ -144,8 +161,11 @@ result<std::vector<entry>> store_impl::read(partition_id partition, log_index fr
       from = log_index{content->index.value + 1};
       bytes += content->body.size();
       entries.push_back(std::move(*content));
-      if (bytes > bytes_max)
-        return entries;
+      if (bytes <= bytes_max)
+        continue;
+      if (bytes_max >= scan_bytes_min)
+        prefetch(partition, from, bytes_max);
+      return entries;
     }
   }
 }

@@ -26,6 +26,8 @@ public:
   /// Sets `to` to `bytes` bytes from `at` on; to fewer where the file ends.
   [[nodiscard]] virtual leveldb::Status read(std::uint64_t at, std::size_t bytes,
                                              std::string& to) const = 0;
+  /// A hint that these bytes will be read soon.
+  virtual void prefetch(std::uint64_t /*at*/, std::size_t /*bytes*/) const {}
   /// Makes bytes and length durable.
   [[nodiscard]] virtual leveldb::Status sync() = 0;
   /// Shortens the file, unsynced.

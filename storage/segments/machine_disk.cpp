@@ -91,6 +91,10 @@ public:
     return Status::OK();
   }
 
+  void prefetch(std::uint64_t at, std::size_t bytes) const override {
+    ::posix_fadvise(descriptor_, as_offset(at), as_offset(bytes), POSIX_FADV_WILLNEED);
+  }
+
   Status sync() override { return outcome(::fdatasync(descriptor_)); }
   Status cut(std::uint64_t bytes) override {
     return outcome(::ftruncate(descriptor_, as_offset(bytes)));

@@ -116,6 +116,11 @@ result<std::string> segment_files::read(sequence_range bytes) {
   return content;
 }
 
+void segment_files::prefetch(sequence_range bytes) {
+  if (const auto found = file_with(bytes.first))
+    found->second->prefetch(bytes.first - found->first, bytes.end - bytes.first);
+}
+
 std::vector<sequence_range> segment_files::missing(sequence_range expected) const {
   std::vector<sequence_range> gaps;
   auto covered = expected.first;

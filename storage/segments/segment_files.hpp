@@ -45,6 +45,7 @@ public:
 
   /// @errors `damaged`: missing or unreadable; `overloaded`
   [[nodiscard]] result<std::string> read(sequence_range bytes);
+  void prefetch(sequence_range bytes);
   /// The parts of `expected` that no file is long enough for, ascending.
   [[nodiscard]] std::vector<sequence_range> missing(sequence_range expected) const;
   /// Visits all records. @param synced all of the journal before this number was synced

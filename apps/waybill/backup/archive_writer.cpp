@@ -17,7 +17,7 @@ namespace fs = std::filesystem;
 namespace {
 
 /// The disk starts on this much while the next is read, so that the final sync is short.
-constexpr std::uint64_t writeback_bytes = 8u << 20;
+constexpr std::uint64_t writeback_bytes = 1u << 20;
 constexpr std::size_t checkpoint_part_bytes = 4u << 20;
 /// A base has this name while it is being removed, and after a crash meanwhile.
 constexpr const char* removed_base_name = "removed.tmp";

@@ -2,6 +2,7 @@
 #include "storage/segments/journal_disk.hpp"
 #include "tests/unit/storage/store_fixture.hpp"
 
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -14,7 +15,13 @@ namespace {
 std::atomic<bool> writes_are_short = false;
 std::atomic<int> short_writes = 0;
 std::atomic<int> writes_amid_blocks = 0;
+std::atomic<off_t> prefetched_bytes = 0;
 } // namespace
+
+extern "C" int posix_fadvise(int fd, off_t offset, off_t len, int advise) noexcept {
+  prefetched_bytes += advise == POSIX_FADV_WILLNEED ? len : 0;
+  return ::posix_fadvise64(fd, offset, len, advise);
+}
 
 /// Takes the C library's place in this program: every other call is interrupted or writes a little.
 extern "C" ssize_t pwritev(int file, const iovec* pieces, int count, off_t at) {
@@ -52,6 +59,24 @@ TEST_CASE("a commit of any shape is one frame, and is read again byte for byte",
   CHECK(writes_amid_blocks == 0);
   store.reopen();
   test::check_equal(store.read_all(log.partition()), log.all());
+}
+
+TEST_CASE("a scan prefetches the next entries of its own partition", "[segments][disk]") {
+  constexpr off_t entry_bytes = 300'000;
+  test::store_fixture store{test::medium::disk};
+  store.options.generation_entries = 100'000;
+  store.options.generation_bytes = 64U << 20U;
+  store.open();
+  auto log = store.begin(1);
+  auto other = store.begin(2);
+  for (int count = 0; count < 10; ++count)
+    store.write({log.next(1, entry_bytes), other.next(1, entry_bytes)});
+  prefetched_bytes = 0;
+  REQUIRE(store->read(log.partition(), log_index{1}, 1U << 20U));
+  CHECK(prefetched_bytes == 0);
+  const auto scanned = store->read(log.partition(), log_index{1}, 2U << 20U);
+  REQUIRE((scanned && scanned->size() == 7));
+  CHECK(prefetched_bytes / entry_bytes == 3);
 }
 
 TEST_CASE("a new file has its length and reads as zeros", "[segments][disk]") {
