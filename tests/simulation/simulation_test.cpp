@@ -210,8 +210,9 @@ TEST_CASE("the journal keeps what its model keeps, however the power fails",
                           "journal refused", "power cut everywhere", "uncommitted tail dropped"});
 }
 
-TEST_CASE("a restore or a commit behind a pending entry keeps the promises", "[simulation]") {
-  for (const std::uint64_t seed : {13'038, 45'239, 70'863}) {
+TEST_CASE("a restore, commit or forced claim behind a pending entry keeps the promises",
+          "[simulation]") {
+  for (const std::uint64_t seed : {13'038, 45'239, 59'498, 70'863}) {
     const search_options how{.seed = seed, .histories = 1};
     const auto result = search(how);
     require_well(result, how);
