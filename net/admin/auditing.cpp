@@ -69,6 +69,15 @@ void read_books(admin_api& depot, const audit_wish& wish, const audit_hooks& hoo
     one.ends = compare_ends(wish.ends, at.topic, *one.books);
 }
 
+/// @param topic caches the description
+void expect_online(admin_api& depot, const audit_place& place, topic_info& topic) {
+  if (topic.name != place.topic)
+    topic = depot.describe_topic(place.topic);
+  const auto found = std::ranges::find(topic.partitions, place.partition, &partition_info::number);
+  if (found != topic.partitions.end() && found->state == "offline")
+    throw client_error{{ec::partition_offline, "The partition is offline: " + found->detail}};
+}
+
 void count_in(audit_verdict& all, const audited& one) {
   ++all.partitions;
   if (!one.books) {
@@ -197,6 +206,8 @@ audit_verdict run_audit(admin_api& depot, const audit_plan& plan, const audit_ho
   audit_verdict all;
   discard_counter discards;
   bool is_node_gone = false;
+  bool has_waited = false; // one timeout serves all offline partitions
+  topic_info described;
   for (const auto& place : plan.places) {
     if (hooks.is_stopped()) {
       all.unread += plan.places.size() - all.partitions;
@@ -205,12 +216,15 @@ audit_verdict run_audit(admin_api& depot, const audit_plan& plan, const audit_ho
     }
     audited one{place};
     try {
+      if (has_waited && !is_node_gone)
+        expect_online(depot, place, described);
       if (is_node_gone)
         one.why_not = "No node answers any more.";
       else
         read_books(depot, plan.wish, hooks, one);
     } catch (const client_error& e) {
       is_node_gone = e.code() == ec::unreachable;
+      has_waited = true;
       one.why_not = e.what();
     }
     count_in(all, one);

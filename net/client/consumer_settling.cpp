@@ -26,7 +26,8 @@ constexpr std::size_t early_max = 10'000;
 constexpr milliseconds keep_interval_min{10};
 
 failure too_late() {
-  return {ec::lease_lost, "the ack came too late: another consumer has the message now"};
+  return {ec::lease_lost,
+          "the ack came too late: its lease had expired, or the leader has changed"};
 }
 
 /// How many offsets of `of` lie in `in`; both merged.

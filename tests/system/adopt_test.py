@@ -69,6 +69,10 @@ def copies_are_taken_in_again(cluster):
                          and found)
     must("an audit does not say that the books balance", status == 1 and "books balance" not in said
          and "orders" in said, (status, said))
+    must("it waits for only one of the offline partitions", said.count("The partition is offline: ") == 1, said)
+    for topic in ((), ("orders",)):
+        said = programs.in_one_line(cluster.try_call("group", "list", *topic)[1])
+        must("a list of groups says that it is incomplete", "topic orders leave out 1 partition" in said, said)
     said = programs.in_one_line(cluster.try_call("alarms")[1])
     must("the alarm says the topic's name, and what to do", "orders/0" in said and "waybill cluster adopt" in said, said)
     must("no empty topic takes a name", cluster.try_call("topic", "create", "later", "--partitions", "2")[0] == 1)

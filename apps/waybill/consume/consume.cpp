@@ -323,7 +323,8 @@ private:
       c_.err.line(line);
     } else {
       std::string text = s_.no_ack ? counted(given_back_, "message") + " shown and requeued"
-                                   : counted(written, "message") + " printed and acknowledged";
+                                   : counted(written, "message") +
+                                         (late_ > 0 ? " printed" : " printed and acknowledged");
       if (late_ > 0)
         text += "; " + counted(late_, "acknowledgement") +
                 " came too late: those messages will be redelivered";

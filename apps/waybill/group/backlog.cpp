@@ -61,11 +61,20 @@ std::string lag_text(const group_backlog& group) {
   return (group.unexamined > 0 ? "at most " : "") + grouped(group.waiting);
 }
 
+void warn_if_incomplete(context& c, const topic_info& topic) {
+  const auto missing = static_cast<std::size_t>(std::ranges::count_if(
+      topic.partitions, [](const partition_info& each) { return each.state != "leading"; }));
+  if (missing > 0)
+    c.err.note("The counts of topic " + topic.name + " leave out " + counted(missing, "partition") +
+               " without a leader: see `waybill cluster status`.");
+}
+
 status list_backlog(context& c) {
   client depot = c.connect();
   std::vector<backlog_line> all;
   std::map<std::string, std::string> queues;
   for (const auto& topic : depot.list_topics()) {
+    warn_if_incomplete(c, topic);
     queues[topic.name] = queue_text(topic);
     for (auto& group : backlog_of(depot, topic))
       all.push_back({topic.name, std::move(group)});

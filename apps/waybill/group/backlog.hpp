@@ -17,6 +17,8 @@ enum class status : int;
 [[nodiscard]] std::string age_text(wall_time since);
 /// `1,200`; `at most 1,200` if the group's filter has not seen all of them yet.
 [[nodiscard]] std::string lag_text(const group_backlog& group);
+/// Warns on standard error if partitions without a leader are missing from a group's counts.
+void warn_if_incomplete(context& c, const topic_info& topic);
 /// `waybill group list` without a topic.
 [[nodiscard]] status list_backlog(context& c);
 

@@ -105,7 +105,9 @@ std::string undelivered_text(const sums& all) {
 status list(context& c, const group_settings& s) {
   if (s.topic.empty())
     return list_backlog(c);
-  const auto groups = c.connect().list_groups(s.topic);
+  client cluster = c.connect();
+  const auto groups = cluster.list_groups(s.topic);
+  warn_if_incomplete(c, cluster.describe_topic(s.topic));
   table t{{{"GROUP"},
            {"LAG", align::right},
            {"UNACKED", align::right},
@@ -203,6 +205,7 @@ std::string partitions_text(const group_info& group) {
 status describe(context& c, const group_settings& s) {
   client cluster = c.connect();
   const auto group = find_group(cluster, s.topic, s.group);
+  warn_if_incomplete(c, cluster.describe_topic(s.topic));
   const auto kafka = describe_kafka_group(cluster, s.topic, group);
   const auto queue =
       c.json_wanted || s.group != amqp::queue_group ? "" : queue_text(cluster, s.topic);
