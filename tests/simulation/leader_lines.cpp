@@ -55,8 +55,9 @@ void leader_lines::call(const std::string& name, follow_wish wish,
 void leader_lines::send(const std::string& name, replication message) {
   const auto to = number_of(name);
   // A forced leader's pending writes may bring entries back that the witness has given up.
-  const bool is_forced = message.leading == scene_.record.forced;
-  if (lead().is_recovering() && (is_forced || message.committed >= lead().commits().start()))
+  const bool returns =
+      message.leading == scene_.record.forced && scene_.eyes.has_given_up(message.committed);
+  if (lead().is_recovering() && (returns || message.committed >= lead().commits().start()))
     scene_.eyes.commit_told(at_, message.leading, message.committed);
   scene_.send(at_.number, to,
               [&other = scene_.node(to), id = followers_.at(to), message = std::move(message)] {

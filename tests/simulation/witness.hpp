@@ -44,6 +44,11 @@ public:
   void lists_lost(const host& at, log_index after, bool has_listed) const;
   /// A person has made this node the leader. Entries that its log lacks are given up.
   void forced(const host& at);
+  /// Whether the entry was committed, and then missing on the last forced leader's disk.
+  [[nodiscard]] bool has_given_up(log_index index) const {
+    return !given_up_.empty() && given_up_.front().index <= index &&
+           index <= given_up_.back().index;
+  }
   /// A replica has applied an entry: its books balance, and are those of all who were there.
   void keeps_books(const replicated_state& state);
   [[nodiscard]] log_index committed() const { return log_index{log_.size()}; }
