@@ -55,11 +55,15 @@ public:
   }
 
   [[nodiscard]] caf::result<log_slice> read_log(partition_id partition, const log_position& after,
-                                                const log_point& commit) const {
-    auto slice = serve_log(*node_->data, partition, after, commit);
-    if (!slice)
-      return to_error(slice.error());
-    return *std::move(slice);
+                                                const log_point& commit) {
+    auto response = self_->make_response_promise<log_slice>();
+    log_.serve(partition, after, commit, [&response](const result<log_slice>& slice) {
+      if (slice)
+        response.deliver(*slice);
+      else
+        response.deliver(to_error(slice.error()));
+    });
+    return response;
   }
 
   caf::result<state_slice> read_state(partition_id partition, const state_request& request) {
@@ -72,6 +76,7 @@ public:
   void tick() {
     self_->delayed_send(self_, backup_check_interval, atom::tick_v);
     const auto now = now_of(*self_);
+    log_.clear(); // its reader may have gone
     snapshots_.expire(now.steady);
     for (auto& [key, backup] : watched_)
       backup.check(now.wall);
@@ -98,6 +103,7 @@ public:
 private:
   const backup_service_actor::pointer self_;
   const context_ptr node_;
+  log_read_ahead log_{*node_->data};
   state_snapshots snapshots_;
   std::map<std::string, watched_backup> watched_;
 };

@@ -10,6 +10,7 @@ import json
 import os
 import pathlib
 import re
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -73,13 +74,15 @@ def main() -> None:
                         help="use these instead of making two")
     parser.add_argument("--seconds", type=int, default=20, help="of load for the standby")
     options = parser.parse_args()
-    small, large = (restore(options.bin, each) for each in options.archives or (options.gigabytes / 10, options.gigabytes))
+    sources = options.archives or (options.gigabytes / 10, options.gigabytes)
+    small = [restore(options.bin, sources[0]) for _ in range(3)]  # so short a run varies by a third
+    large = restore(options.bin, sources[1])
     lag = standby_lag(options.bin, options.seconds)
     for name in sorted(large.keys() & {"backup", "restore"}):
         must(f"a {name} takes less than 256 MiB", large[name]["peak_mib"] < 256)
         must(f"a {name} has half the speed of cp", large[name]["seconds"] <= 2 * large["cp"]["seconds"])
         must(f"a {name} of ten times the data takes at most twelve times as long",
-             large[name]["seconds"] <= 12 * small[name]["seconds"])
+             large[name]["seconds"] <= 12 * statistics.median(each[name]["seconds"] for each in small))
     must("a standby lags by less than 2 s", lag < 2)
 
 

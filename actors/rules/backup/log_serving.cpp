@@ -96,6 +96,26 @@ result<log_slice> serve_log(const store& data, partition_id partition, const log
   return slice;
 }
 
+void log_read_ahead::serve(partition_id partition, const log_position& after,
+                           const log_point& commit,
+                           const std::function<void(const result<log_slice>&)>& respond) {
+  const bool is_ready = next_ && next_->partition == partition && next_->after == after &&
+                        next_->read_in == commit.at.written &&
+                        next_->slice.commit <= commit.at.index;
+  auto slice =
+      is_ready ? result<log_slice>{next_->slice} : serve_log(data_, partition, after, commit);
+  if (is_ready) {
+    slice->commit = commit.at.index;
+    clear();
+  }
+  respond(slice);
+  if (next_ || !slice || slice->count == 0 || slice->end.at.index >= slice->commit)
+    return;
+  // An error is left to the request that needs the slice.
+  if (auto next = serve_log(data_, partition, slice->end.at, commit); next && next->count > 0)
+    next_ = {partition, slice->end.at, commit.at.written, *std::move(next)};
+}
+
 result<state_slice> state_snapshots::read(partition_id partition, const state_request& request,
                                           milliseconds now) {
   auto number = request.snapshot;

@@ -5,6 +5,7 @@
 #include "storage/model/shipping.hpp"
 #include "storage/store.hpp"
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -30,6 +31,29 @@ answer_without_store(const log_position& commit, std::span<const epoch_begin> ep
 /// The entries after `after`, up to `commit`. Pins nothing. @errors as `store::read`
 [[nodiscard]] result<log_slice> serve_log(const store& data, partition_id partition,
                                           const log_position& after, const log_point& commit);
+
+/// `serve_log`, with the next slice read while the last one is sent. It holds one slice at most, so
+/// several readers do not displace each other's.
+class log_read_ahead {
+public:
+  explicit log_read_ahead(const store& data) : data_{data} {}
+
+  /// Calls `respond` before it reads ahead.
+  void serve(partition_id partition, const log_position& after, const log_point& commit,
+             const std::function<void(const result<log_slice>&)>& respond);
+  void clear() { next_.reset(); }
+
+private:
+  struct next_slice {
+    partition_id partition;
+    log_position after;
+    epoch read_in; ///< within one epoch, a committed log only grows
+    log_slice slice;
+  };
+
+  const store& data_;
+  std::optional<next_slice> next_;
+};
 
 /// Checkpoints that are being read in slices. Each pins the store, so that its dead letters stay.
 /// Times are of one steady clock.

@@ -18,6 +18,8 @@ namespace {
 
 /// The disk starts on this much while the next is read, so that the final sync is short.
 constexpr std::uint64_t writeback_bytes = 1u << 20;
+/// Older parts of a file leave the page cache, where they would displace the node's journal.
+constexpr std::uint64_t cached_archive_bytes = 16U << 20U;
 constexpr std::size_t checkpoint_part_bytes = 4u << 20;
 /// A base has this name while it is being removed, and after a crash meanwhile.
 constexpr const char* removed_base_name = "removed.tmp";
@@ -226,6 +228,9 @@ result<void> base_writer::write(std::string_view bytes) {
     ::sync_file_range(file_.get(), static_cast<off_t>(flushed_),
                       static_cast<off_t>(written_ - flushed_), SYNC_FILE_RANGE_WRITE);
     flushed_ = written_;
+    if (written_ > cached_archive_bytes)
+      ::posix_fadvise(file_.get(), 0, static_cast<off_t>(written_ - cached_archive_bytes),
+                      POSIX_FADV_DONTNEED);
   }
   return {};
 }
