@@ -128,7 +128,7 @@ def execute(run: Run, source: Path, cluster: Cluster, logs: Path) -> dict[str, t
         if run.case and state == "PASSED" and re.search(rf"\[ {run.case}:.*SKIP", text):
             state = "SKIPPED"
         results[name] = state, text
-        say(f"{state:8}{time.monotonic() - began:4.0f} s  {name}")
+        say(f"{state.lower():8}{time.monotonic() - began:4.0f} s  {name}")  # in capitals, ctest skips the whole run
     return results
 
 
@@ -148,7 +148,7 @@ def judge(results: dict[str, tuple[str, str]]) -> list[str]:
         if state != expected_state or words not in text:
             unexpected.append(name)
             reason = "[unexpected]"
-        counts[f"{'cases' if '.' in name else 'tests'} {state} {reason}"] += 1
+        counts[f"{'cases' if '.' in name else 'tests'} {state.lower()} {reason}"] += 1
     for what, count in sorted(counts.items()):
         say(f"{count:4} {what}")
     return unexpected
