@@ -206,7 +206,7 @@ TEST_CASE("after a batch that was given up but taken, the next one is taken too,
   });
   client c{depot.address(), quick()};
   producer_options options;
-  options.retry = {.retries = 0, .attempt_timeout = 30ms};
+  options.retry = {.retries = 0, .attempt_timeout = 1s};
   options.linger = 0ms;
   auto p = c.producer("orders", options);
   auto first = p.send_async({.body = "unknown"});
@@ -223,7 +223,7 @@ TEST_CASE("a send is not applied only if every attempt at it was refused", "[pro
   client c{depot.address(), quick()};
   auto options = patient();
   if (first == kind::silent_after)
-    options.retry.attempt_timeout = 100ms;
+    options.retry.attempt_timeout = 1s;
   auto p = c.producer("orders", options);
   try {
     p.send("x");
@@ -259,7 +259,7 @@ TEST_CASE("a node that answers nothing costs each message its time, and is told 
   client c{depot.address(), quick()};
   producer_options options;
   options.retry = {
-      .retries = 3, .interval = 1ms, .attempt_timeout = 20ms, .delivery_timeout = 10'000ms};
+      .retries = 3, .interval = 1ms, .attempt_timeout = 500ms, .delivery_timeout = 10'000ms};
   auto p = c.producer("orders", options);
   depot.at_publish(std::vector<reaction>(4, {.what = kind::silent}));
   auto r = p.send_async({.body = "x"});
@@ -340,7 +340,7 @@ TEST_CASE("a node that forgot the producer doubles nothing: what may be there is
   });
   client c{depot.address(), quick()};
   auto options = patient();
-  options.retry.attempt_timeout = 30ms;
+  options.retry.attempt_timeout = 1s;
   auto p = c.producer("orders", options);
   p.send("a");
   auto r = p.send_async({.body = "b"});

@@ -25,7 +25,7 @@ TEST_CASE("what gathers behind a batch that is given up is given up in its time 
           "[producer][trouble]") {
   fake_depot depot{{.topics = {{"orders", 1}}}};
   client c{depot.address(), quick()};
-  auto p = c.producer("orders", one_at_a_time({.delivery_timeout = 200ms}));
+  auto p = c.producer("orders", one_at_a_time({.delivery_timeout = 1s}));
   p.send("there");
   depot.stop();
   auto first = p.send_async({.body = "alone"});

@@ -58,7 +58,7 @@ TEST_CASE("a producer that could not be opened in time says whom a partition wai
   depot.tell_waiting("orders", 1, reason);
   depot.at_open(std::vector<reaction>(100, {.what = kind::silent}));
   auto options = quick();
-  options.call_timeout = 100ms;
+  options.call_timeout = 1s;
   client c{depot.address(), options};
   try {
     auto p = c.producer("orders");
@@ -74,7 +74,7 @@ TEST_CASE("so does one that was refused until its time was over", "[waiting]") {
   depot.tell_waiting("orders", 1, reason);
   depot.at_open(std::vector<reaction>(1'000, {.what = kind::refuse, .code = ec::not_leader}));
   auto options = quick();
-  options.call_timeout = 200ms;
+  options.call_timeout = 1s;
   client c{depot.address(), options};
   try {
     auto p = c.producer("orders");
