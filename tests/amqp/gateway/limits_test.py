@@ -241,10 +241,12 @@ def what_fits_a_prefetch_is_not_dropped(node: Node, connection: Any) -> None:
         for queue, arguments in queues.items():
             worker.queue_declare(queue, exclusive=queue == "scans.own", arguments={"x-max-length": 2} | arguments)
             worker.basic_consume(queue, lambda _, delivery, *__: got.append(delivery.routing_key))
-        for queue in 50 * list(queues):
+        # The socket is full before this queue gets anything, so its length shows the buffer however long publishing takes.
+        worker.queue_declare("probe")
+        worker.basic_consume("probe", lambda *_: None)
+        for queue in 50 * list(queues) + 10 * ["probe"]:
             sender.basic_publish("", queue, large)
-        waiting = ready_in(sender, "scans")
-        until("the node takes its buffer back", lambda: ready_in(sender, "scans") > waiting + 5)
+        until("the node takes its buffer back", lambda: ready_in(sender, "probe") > 5)
         for queue in queues:
             sender.basic_publish("", queue, large)
         until("all arrive", lambda: busy.process_data_events(0.01) or len(got) == 51 * len(queues), details=lambda: len(got))
