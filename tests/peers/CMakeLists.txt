@@ -8,6 +8,9 @@ waybill_label(peers_charts LABELS peers)
 add_test(NAME peers_costs
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/costs_test.py)
 waybill_label(peers_costs LABELS peers)
+add_test(NAME peers_confirm_counts
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/confirm_cost_test.py)
+waybill_label(peers_confirm_counts LABELS peers)
 
 # What `scale` measures an interceptor with.
 add_executable(looking_node looking_node.cpp)
