@@ -144,13 +144,8 @@ waybill_units(waybill_rules
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
   COLD control "/trash_(eviction|reader)[.]|/access/(logins|users)"
-  HOT grants "/access/"
-  HOT layout "/(compaction_[a-z]+|groups_compaction|growth_handler)[.]"
-  HOT transactions "/(home_table|part_(handler|table)|transaction_(home|keys|names))[.]"
-  HOT delivery "/(delivery|filter)/"
-  HOT replication "/transaction_handler[.]"
-  HOT serving "/serving/"
-  HOT replication .)
+  HOT serving "/(access|replication|serving)/"
+  HOT delivery .)
 waybill_units(waybill_metadata_rules HOT all .)
 waybill_units(waybill_records HOT producers "/reserved_")
 waybill_units(waybill_shipping)
@@ -162,7 +157,6 @@ waybill_units(waybill_actors PRECOMPILED caf
   HOT leading "/(client_lines|figures_teller|letter_herald|message_feed|partition_gauges|replica_(books|lines)|transaction_alarms)[.]"
   HOT sessions "^session/((consumer|producer)_session|producer_checks)|^node/storage_"
   HOT links "^crossing|^links/(far_actors|link)|^node/(node_link|peer_relay)"
-  COLD log_calls "^admin/(audit|backup|fetch)_"
   COLD admin "^admin/|^session/session_supervisor"
   COLD supervisor "^partition/(partition_supervisor|supervising/)"
   COLD partitions "^(figures|partition)/"

@@ -83,7 +83,7 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(waybill_options INTERFACE $<BUILD_INTERFACE:--param=ggc-min-heapsize=1048576>)
 endif()
 
-# One compiler needs up to 1.5 GiB, and Ninja counts only processors.
+# One compiler needs up to 2 GiB, and Ninja counts only processors.
 cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
 math(EXPR compilers "1 + ${memory_mib} / 2048")
 set_property(GLOBAL APPEND PROPERTY JOB_POOLS compilers=${compilers})
