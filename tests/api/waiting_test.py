@@ -5,6 +5,7 @@ import http.client
 import json
 import pathlib
 import resource
+import selectors
 import socket
 
 from nodes import Served, a_node, parse_bin
@@ -18,6 +19,28 @@ def thread_count(served: Served) -> int:
     return len(list(pathlib.Path(f"/proc/{served.node.process.pid}/task").iterdir()))
 
 
+def send_take(client: socket.socket) -> None:
+    client.sendall(f"POST {GROUP}/take?wait=5m&lease=5m HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
+
+
+def await_all_waiting(served: Served, clients: list[socket.socket]) -> None:
+    """A request that a busy leader does not answer in time gets 503, and is sent again."""
+    with selectors.DefaultSelector() as answered:
+        for each in clients:
+            answered.register(each, selectors.EVENT_READ, each)
+
+        def consumers() -> int | None:
+            for key, _ in answered.select(0):
+                with http.client.HTTPResponse(key.data) as response:
+                    response.begin()
+                    body = response.read()
+                must("a take that ends early has 503", response.status == 503, (response.status, body))
+                send_take(key.data)
+            found = served.api.ask("GET", GROUP)
+            return None if found.status == 503 else int(found.json()["partitions"][0]["consumers"])
+        until("all takes wait", lambda: consumers() == TAKES and not answered.select(0), 120, details=consumers)
+
+
 def waiting_takes_need_no_threads(served: Served) -> None:
     api = served.api
     host, port = api.address.split(":")
@@ -27,9 +50,8 @@ def waiting_takes_need_no_threads(served: Served) -> None:
     with contextlib.ExitStack() as stack:
         clients = [stack.enter_context(socket.create_connection((host, int(port)), 120)) for _ in range(TAKES)]
         for each in clients:
-            each.sendall(f"POST {GROUP}/take?wait=5m&lease=5m HTTP/1.1\r\nHost: localhost\r\n\r\n".encode())
-        until("all takes wait", lambda: (found := api.ask("GET", GROUP)).status != 503  # a busy leader answers late
-              and found.json()["partitions"][0]["consumers"] == TAKES, 120)
+            send_take(each)
+        await_all_waiting(served, clients)
         must("they need no threads", thread_count(served) <= idle + 4, (idle, thread_count(served)))
         api.refused(503, "overloaded", "POST", GROUP + "/take", {"wait": "1s"})
         for first in range(0, TAKES, 100):
