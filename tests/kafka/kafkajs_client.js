@@ -1,6 +1,7 @@
 // The roles of failover_test.py on kafkajs.
 // Usage: node kafkajs_client.js PACKAGE_FOLDER produce|consume|seek SERVERS TOPIC [MILLISECONDS]
 const readline = require("node:readline");
+const { setTimeout: sleep } = require("node:timers/promises");
 
 const [folder, role, servers, topic, time] = process.argv.slice(2);
 const { Kafka, Partitioners } = require(folder);
@@ -38,13 +39,26 @@ async function consume() {
   await member.run({ eachMessage: async ({ message }) => console.log(`${message.value}`) });
 }
 
+// A node that has returned takes its partitions back, and the admin client does not follow a leader that moves.
+async function withAdmin(request) {
+  for (let attempt = 1; ; attempt++) {
+    const admin = kafka.admin();
+    await admin.connect();
+    try {
+      return await request(admin);
+    } catch (error) {
+      if (!["NOT_LEADER_FOR_PARTITION", "LEADER_NOT_AVAILABLE"].includes(error.type) || attempt === 50) throw error;
+    } finally {
+      await admin.disconnect();
+    }
+    await sleep(200);
+  }
+}
+
 async function seek() {
   const groupId = "seeking-js";
-  const admin = kafka.admin();
-  await admin.connect();
-  const found = await admin.fetchTopicOffsetsByTimestamp(topic, Number(time));
-  await admin.setOffsets({ groupId, topic, partitions: found });
-  await admin.disconnect();
+  const found = await withAdmin((admin) => admin.fetchTopicOffsetsByTimestamp(topic, Number(time)));
+  await withAdmin((admin) => admin.setOffsets({ groupId, topic, partitions: found }));
   const member = await join(groupId);
   const first = await new Promise((resolve) =>
     member.run({ eachMessage: async ({ partition, message }) => partition === 0 && resolve(message) }),
