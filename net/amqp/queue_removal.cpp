@@ -312,8 +312,12 @@ task<> queue_desk::note_declaration(queue_ptr queue) {
     co_await bridge_.sleep(removal_pause);
 }
 
+/// The partition is closed before the record has the cause. In between, the cause is presumed.
 task<result<void>> queue_desk::destroy(queue_ptr queue) {
-  return destroy(std::move(queue), {"queue-deleted"});
+  const auto now = current(*queue);
+  const bool deletes_itself = now && now->auto_delete && now->was_consumed;
+  return destroy(std::move(queue), deletes_itself ? deletion_for(removal_cause::no_consumer)
+                                                  : topic_deletion{"queue-deleted"});
 }
 
 task<result<void>> queue_desk::destroy(queue_ptr queue, topic_deletion deletion) {
@@ -321,6 +325,8 @@ task<result<void>> queue_desk::destroy(queue_ptr queue, topic_deletion deletion)
   for (; now && now->stage != queue_stage::deleting; now = current(*queue)) {
     auto next = *now;
     next.stage = queue_stage::deleting;
+    next.deletion_cause = deletion.cause;
+    next.deleted_by = deletion.by;
     const auto written =
         co_await records_.write(queue_key(next.vhost, next.name), to_text(next), write_wait::view);
     if (!written)
@@ -328,6 +334,8 @@ task<result<void>> queue_desk::destroy(queue_ptr queue, topic_deletion deletion)
   }
   if (!now)
     co_return result<void>{};
+  if (!now->deletion_cause.empty())
+    deletion = {now->deletion_cause, now->deleted_by};
   save_queue(*now, records_.view().bindings_to(now->id), deletion);
   const model::remove_topic_request request{now->topic, now->topic_number, deletion};
   for (const auto until = bridge_.deadline();;) {

@@ -122,7 +122,9 @@ any_record parse_queue(const line_reader& in) {
                      .owed_below = message_offset{in.number("owed-below")},
                      .restored = wall_time{milliseconds{in.number("restored")}},
                      .before_exchanges = parse_before_exchanges(in.text("before-exchanges")),
-                     .is_abandoned = in.flag("abandoned")};
+                     .is_abandoned = in.flag("abandoned"),
+                     .deletion_cause = in.text("cause"),
+                     .deleted_by = in.text("by")};
   if (!in.text("node").empty())
     found.owner = {in.text("node"), process_id{in.number("process")}, in.number("connection")};
   found.in_memory = found.owner && in.flag("memory");
@@ -276,6 +278,8 @@ std::string to_text(const queue_record& what) {
     to.text("before-exchanges", times);
   if (what.is_abandoned)
     to.number("abandoned", 1);
+  if (what.stage == queue_stage::deleting && !what.deletion_cause.empty())
+    to.text("cause", what.deletion_cause).text("by", what.deleted_by);
   if (what.in_memory)
     to.number("memory", 1);
   if (what.owner)

@@ -156,6 +156,9 @@ struct queue_record {
   /// The node would have deleted it, but for its dead letters. Clients can only delete it, or
   /// declare a new queue in its place.
   bool is_abandoned = false;
+  /// The `cause` and `by` of its `topic_deletion`, for whichever node completes the deletion.
+  /// Stored only in the stage `deleting`, and not by release 0.2.0.
+  std::string deletion_cause{}, deleted_by{};
 
   /// `owed_below`, until the leader's node has seen that the exchange is gone.
   static constexpr message_offset all_owed{UINT64_MAX};
