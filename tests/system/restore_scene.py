@@ -12,9 +12,10 @@ from typing import Any
 from support import programs
 from support.checks import must, until
 
-# Settled messages are deleted at once, so that a reader that pauses meets a gap.
+# Settled messages are deleted at once, so that a reader that pauses meets a gap. At the default of 10 percent, a few
+# waiting messages of another topic would keep so small a generation, and the settled messages in it.
 FORGETFUL = ["--storage.generation-bytes=128KiB", "--storage.history-bytes=0", "--storage.tail-bytes-max=0",
-             "--partitions.checkpoint-interval=100ms", "--storage.disk-free-min=0"]
+             "--partitions.checkpoint-interval=100ms", "--storage.disk-free-min=0", "--storage.empty-below-percent=90"]
 
 
 def lines_of(name: str, count: int) -> list[str]:
@@ -61,7 +62,7 @@ def make_gap(cli: Any, topic: str, receipts: pathlib.Path) -> None:
         cli.call("publish", topic, lines=lines_of("settled", 1_000))
         cli.call("topic", "purge", topic, "--yes", "--permanent")
         return verdicts(cli, receipts) == {"dropped"}
-    until("the node deletes settled messages", is_deleted)
+    until("the node deletes settled messages", is_deleted, details=lambda: cli.try_call("verify", "--file", receipts)[1][:2000])
 
 
 class Scene:
