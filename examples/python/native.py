@@ -3,6 +3,7 @@
 import argparse
 import asyncio
 import contextlib
+import os
 import ssl
 import sys
 from collections.abc import AsyncIterator, Awaitable, Coroutine
@@ -14,6 +15,7 @@ import capnp  # type: ignore[import]
 TIMEOUT_SECONDS = 30
 ROOT = Path(__file__).resolve().parents[2]
 IMPORTS = [str(Path(capnp.__file__).parents[1])]  # where pycapnp keeps capnp/c++.capnp
+os.environ.pop("PWD", None)  # the schema parser warns if a parent has changed the directory without updating this
 wire = capnp.load(str(ROOT / "net/waybill.capnp"), imports=IMPORTS)
 stored = capnp.load(str(ROOT / "storage/format.capnp"), imports=IMPORTS)
 

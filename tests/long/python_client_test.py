@@ -128,6 +128,7 @@ def a_consumer_ends_with_its_topic_or_its_node(setup: Setup) -> None:
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
     with tempfile.TemporaryDirectory(prefix="waybill-python-") as directory:
+        os.environ["PWD"] = directory  # not the current one, as under ctest or a process supervisor
         setup = Setup(binaries, Path(directory))
         try:
             setup.start()
