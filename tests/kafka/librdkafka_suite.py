@@ -37,6 +37,9 @@ SPLIT = {"0081_admin": r"^ +(do_test_(?!apis)\w+)\(", "0113_cooperative_rebalanc
 # latency. 0033's consumer creates its topics again if it refreshes its metadata while they are being deleted.
 ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions", "0033_regex_subscribe", "0055_producer_latency",
          "0103_transactions")
+# A request waits behind a Fetch on its connection. If that delays 0033's ListOffsets past the end of the assignment,
+# librdkafka fetches on, and asks for the deleted topics; its last Metadata request can likewise come after the deletion.
+SETTINGS = {"0033_regex_subscribe": "fetch.wait.max.ms=10\n"}
 WITH_LOGIN = ("0135", "0142")  # without one they skip themselves
 WITH_MARKERS = ("0061", "0103", "0137")  # their last cases count the offsets that ends of transactions take
 WITH_SCRIPT = ("0045", "0077")  # they call kafka-topics.sh
@@ -54,11 +57,11 @@ class Run:
 
 def build(cache: Path) -> Path:
     source = cached_npm(PACKAGE, cache) / "deps" / "librdkafka"
-    if not (source / "build" / "tests" / "test-runner").exists():
-        flags = f"-O0 -DWITH_RAPIDJSON=1 -fmacro-prefix-map={source}/tests/="  # a test names its topic after __FILE__
-        step(source, "cmake", "-G", "Ninja", "-B", "build", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_CXX_FLAGS={flags}",
-             "-DRDKAFKA_BUILD_EXAMPLES=OFF", "-DWITH_CURL=OFF")
-        subprocess.run(["ninja", "-C", source / "build", "test-runner"], check=True)
+    flags = f"-O0 -DWITH_RAPIDJSON=1 -fmacro-prefix-map={source}/tests/="  # a test names its topic after __FILE__
+    # No test reads the histograms. They delay each report of statistics, until one of 0061's races with its next message.
+    step(source, "cmake", "-G", "Ninja", "-B", "build", f"-DCMAKE_C_FLAGS={flags}", f"-DCMAKE_CXX_FLAGS={flags}",
+         "-DRDKAFKA_BUILD_EXAMPLES=OFF", "-DWITH_CURL=OFF", "-DWITH_HDRHISTOGRAM=OFF")
+    subprocess.run(["ninja", "-C", source / "build", "test-runner"], check=True)
     return source
 
 
@@ -111,7 +114,9 @@ def names_of(run: Run) -> list[str]:
 
 def execute(run: Run, source: Path, cluster: Cluster, logs: Path) -> dict[str, tuple[str, str]]:
     """@returns PASSED, SKIPPED or FAILED, and the log, by the tests' names"""
-    environment = {"PATH": os.environ["PATH"], "RDKAFKA_TEST_CONF": str(cluster.work / "test.conf"), "TESTS": run.tests[0][:4],
+    settings = cluster.work / f"{names_of(run)[0]}.conf"
+    settings.write_text((cluster.work / "test.conf").read_text() + SETTINGS.get(run.tests[0], ""))
+    environment = {"PATH": os.environ["PATH"], "RDKAFKA_TEST_CONF": str(settings), "TESTS": run.tests[0][:4],
                    **({"SUBTESTS": f"{run.case}:"} if run.case else {})}
     if run.tests[0].startswith(WITH_SCRIPT):
         environment |= {"KAFKA_PATH": str(source / "build"), "BROKERS": cluster.kafka}
