@@ -38,6 +38,14 @@ class Table(unittest.TestCase):
         self.assertEqual((found["msgs_per_s"], found["p50_ms"], found["rounds"]), (200, 5, 3))
         self.assertIs(found["fsync_before_confirm"], True)
 
+    def test_rates_and_median_latencies_have_the_range_of_their_rounds(self):
+        failed = {"peer": "redis", "nodes": 1, "workload": "W1-publish-1KiB", "error": "the server went away"}
+        text = tables_of(*(row(msgs_per_s=each) for each in (3000.0, 100.0, 200.0)), failed, row(nodes=3),
+                         *(row(workload="W2-latency", p50_ms=each) for each in (0.5, 0.25, 1.0)))
+        self.assertIn("| redis 7, 1 node | yes | 200 (100–3,000) |", text)
+        self.assertIn("| redis 7, 1 node | 0.50 (0.25–1.00) | 2.00 | 3.00 |", text)
+        self.assertIn("| redis 7, 3 nodes | master; replica not by contract | 100 |", text)
+
     def test_a_round_that_failed_does_not_count_beside_others(self):
         failed = {"peer": "redis", "nodes": 1, "workload": "W1-publish-1KiB", "error": "the server went away"}
         self.assertEqual(table.median_row([row(msgs_per_s=300.0), failed])["msgs_per_s"], 300)
