@@ -3,6 +3,7 @@
 import contextlib
 import struct
 import tempfile
+import time
 from pathlib import Path
 
 import plyvel  # type: ignore[import]
@@ -27,13 +28,18 @@ def checkpoint_key(topic: int) -> bytes:
     return b"k" + struct.pack(">QI", topic, 0)
 
 
-def stops_with_a_checkpoint(cluster: Cluster, topic: int) -> bool:
-    """A follower learns of a commit a moment after the producer, and has no checkpoint before that."""
-    cluster.start("1")
-    cluster.await_in_sync()
-    cluster.stop("1")
-    with contextlib.closing(plyvel.DB(str(cluster.data("1") / "state"), compression=None)) as state:
-        return bool(state.get(checkpoint_key(topic)))
+def stop_with_a_checkpoint(cluster: Cluster, topic: int) -> None:
+    """Only a leader writes one when it stops, and only a stopped node's store can be read. A restarted node counts as
+    in sync before it follows again, so each attempt gives it more time."""
+    for uptime in 0.5, 1, 2, 4, 8, 16, 32, 64:
+        cluster.start("1")
+        time.sleep(uptime)
+        cluster.await_in_sync()
+        cluster.stop("1")
+        with contextlib.closing(plyvel.DB(str(cluster.data("1") / "state"), compression=None)) as state:
+            if state.get(checkpoint_key(topic)):
+                return
+    must("the replica has a checkpoint", False)
 
 
 def flip_a_bit(directory: Path, topic: int) -> None:
@@ -65,7 +71,7 @@ def a_single_node_serves_its_other_partitions(cluster: Cluster) -> None:
 
 def a_cluster_replaces_the_replica(cluster: Cluster) -> None:
     topic = fill(cluster, 3)
-    until("the replica has a checkpoint", lambda: stops_with_a_checkpoint(cluster, topic))
+    stop_with_a_checkpoint(cluster, topic)
     flip_a_bit(cluster.data("1"), topic)
     cluster.call("publish", TOPICS[0], lines=["four"])  # so that the replica is out of sync
     cluster.start("1")
@@ -76,10 +82,11 @@ def a_cluster_replaces_the_replica(cluster: Cluster) -> None:
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    for case, nodes in (a_single_node_serves_its_other_partitions, 1), (a_cluster_replaces_the_replica, 3):
+    for case, nodes, flags in ((a_single_node_serves_its_other_partitions, 1, []),
+                               (a_cluster_replaces_the_replica, 3, ["--partitions.checkpoint-interval=100ms"])):
         say(case.__name__.replace("_", " "))
         with tempfile.TemporaryDirectory(prefix="waybill-checkpoint-") as work, \
-                Cluster(binaries, Path(work), nodes) as cluster:
+                Cluster(binaries, Path(work), nodes, *flags) as cluster:
             case(cluster)
 
 
