@@ -80,6 +80,8 @@ def change_policy(world: World, policy: str, new: Policy | None) -> None:
             queue.used_at = time.time()  # `expires` counts from the change
     if new:
         body = {**dataclasses.asdict(new), "apply-to": "queues"}
+        if world.rabbitmq:  # of equal priorities Waybill takes the first by name, and RabbitMQ any
+            body["priority"] = 2 * new.priority + (policy == "a")
         world.insist(lambda: world.manage("PUT", "policies", policy, body), ())
     else:
         world.insist(lambda: world.manage("DELETE", "policies", policy), ["404"])
