@@ -82,9 +82,9 @@ def a_cluster_replaces_the_replica(cluster: Cluster) -> None:
 
 def main() -> None:
     binaries = parse_bin(__doc__)
-    for case, nodes, flags in ((a_single_node_serves_its_other_partitions, 1, []),
-                               (a_cluster_replaces_the_replica, 3, ["--partitions.checkpoint-interval=100ms"])):
+    for case, nodes in (a_single_node_serves_its_other_partitions, 1), (a_cluster_replaces_the_replica, 3):
         say(case.__name__.replace("_", " "))
+        flags = ["--partitions.checkpoint-interval=100ms"] if nodes > 1 else []  # for the follower
         with tempfile.TemporaryDirectory(prefix="waybill-checkpoint-") as work, \
                 Cluster(binaries, Path(work), nodes, *flags) as cluster:
             case(cluster)

@@ -79,7 +79,7 @@ def change_policy(world: World, policy: str, new: Policy | None) -> None:
         if not queue.may_be_missing:
             queue.used_at = time.time()  # `expires` counts from the change
     if new:
-        body = {**dataclasses.asdict(new), "apply-to": "queues"}
+        body: dict[str, object] = {**dataclasses.asdict(new), "apply-to": "queues"}
         if world.rabbitmq:  # of equal priorities Waybill takes the first by name, and RabbitMQ any
             body["priority"] = 2 * new.priority + (policy == "a")
         world.insist(lambda: world.manage("PUT", "policies", policy, body), ())
