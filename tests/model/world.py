@@ -55,6 +55,7 @@ class World:
         self.is_faulty = False
         self.is_wrecked = False  # all disks are lost, and nothing is restored yet
         self.was_restored = False
+        self.has_replaced_zookeeper = False
         self.was_repeated = False  # the last request of `insist`
         self.history: list[tuple[float, Oracle]] = []  # after each step since the first backup
         self.backed_up = 0  # how much of `history` the archive has
@@ -112,6 +113,10 @@ class World:
                     raise Finding(f"refused with {refused.code}", f"without any fault: {refused}") from None
                 if refused.code in ("overloaded", "timed_out") and not self.is_faulty:  # a seek waits for held positions
                     self.roll_back_transactions()
+                # A move to or from the trash restarts leaders, perhaps before they have written their records back.
+                # `heal` sees no partition in the trash.
+                if self.has_replaced_zookeeper and not self.is_faulty and "`waybill cluster adopt`" in str(refused):
+                    self.native().run("cluster", "adopt", "--yes")
             self.heal()
             deadline = deadline or time.monotonic() + RECOVERY_TIMEOUT / 2
             time.sleep(0.2)

@@ -126,5 +126,6 @@ def replace_zookeeper(world: World, rolled_back: bool = False) -> bool:
     if ZOOKEEPER not in world.cluster.processes:
         return False
     world.disturb()
+    world.has_replaced_zookeeper = True
     world.cluster.replace_zookeeper("backup" if rolled_back and (world.cluster.zookeeper.home / "backup").exists() else None)
     return True
