@@ -118,6 +118,25 @@ def adoption_waits_for_the_nodes_with_more(cluster: Cluster) -> None:
     say("an unattended adoption waited for the nodes that had more")
 
 
+def a_node_without_a_replica_names_the_command(cluster: Cluster) -> None:
+    """It has seen the leader go, and has no replica whose claim would find the record missing."""
+    def explains() -> bool:
+        return "`waybill cluster adopt`" in other.objects("partition", "describe", "orders", "0")[0]["detail"]
+
+    cluster.call("topic", "create", "orders", "--partitions", "1")
+    partition = cluster.await_in_sync()["orders", 0]
+    other = next(node.waybill for name, node in cluster.nodes.items() if name not in partition["replicas"])
+    other.call("publish", "orders", lines=["kept"])
+    cluster.kill("zookeeper", partition["leader"])
+    cluster.replace_zookeeper()
+    cluster.start()
+    cluster.await_answers()
+    until("the node without a replica names the command", explains, 60, lambda: other.call("partition", "list"))
+    cluster.call("cluster", "adopt", "--yes")
+    must("nothing is missing", other.call("consume", "orders", "--group", "billing", "--max", "1").split() == ["kept"])
+    say("a node without a replica explained an offline partition")
+
+
 def a_single_node_joins(binaries, work):
     port = programs.free_port()
     directory = work / "joined"
@@ -156,6 +175,9 @@ def main():
             copies_are_taken_in_again(cluster)
             adoption_waits_for_the_nodes_with_more(cluster)
         a_single_node_joins(binaries, work)
+        (work / "four").mkdir()
+        with Cluster(binaries, work / "four", 4) as cluster:
+            a_node_without_a_replica_names_the_command(cluster)
 
 
 if __name__ == "__main__":

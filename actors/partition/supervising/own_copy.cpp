@@ -303,12 +303,11 @@ void own_copy::await_leader() {
 }
 
 void own_copy::lack_record() {
-  if (knows_leader())
-    return;
-  why_ = {ec::partition_offline, keeper_.subject() +
-                                     " has no leader, and ZooKeeper has lost its record: `waybill "
-                                     "cluster adopt` makes the safest replica the leader"};
-  topic_.view.reset();
+  const auto detail = keeper_.subject() +
+                      " has no leader, and ZooKeeper has lost its record: `waybill cluster adopt` "
+                      "makes the safest replica the leader";
+  if (!knows_leader() && !is_out_of_service_ && !is_wound_up() && why_.detail != detail)
+    change_reason({ec::partition_offline, detail});
 }
 
 } // namespace waybill

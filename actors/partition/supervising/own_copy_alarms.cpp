@@ -73,8 +73,12 @@ void own_copy::look_at_replicas() {
   asks_replicas_at_ = now + timeout;
   wake_after(2 * timeout);
   record_.read([this](const result<seen_record>& found, const moment&) {
-    if (found && found->version != 0 && !found->unreadable)
+    if (!found || found->unreadable)
+      return;
+    if (found->version != 0)
       ask_replicas(found->value);
+    else if (!keeper_.record()) // otherwise the replica reports it when it tries to claim
+      lack_record();
   });
 }
 
