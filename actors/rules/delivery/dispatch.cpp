@@ -156,6 +156,11 @@ void dispatch::take(consumer_id who, consumer& from, offset_range range, Act act
   refresh(who, from);
 }
 
+void dispatch::end_leases(offset_range range) {
+  for (auto& [who, c] : consumers_)
+    take(who, c, range, [](offset_range, const lease&) {});
+}
+
 /// `take` for what a consumer said about its messages. What it does not hold is `lost`.
 template <class Act>
 settling dispatch::take_all(consumer_id who, std::span<const offset_range> ranges, Act act) {

@@ -280,6 +280,7 @@ private:
   void take(consumer_id who, consumer& from, offset_range range, Act act);
   template <class Act>
   settling take_all(consumer_id who, std::span<const offset_range> ranges, Act act);
+  void end_leases(offset_range range);
   void put(consumer_id who, consumer& into, message_offset end, lease what);
   settling renew(const group& g, consumer_id who, std::span<const offset_range> ranges,
                  consumer_id to, milliseconds lease_time, const moment& now);

@@ -35,8 +35,7 @@ void dispatch::settled(offset_range range) {
       refresh(*at->second, c);
     }
   }
-  for (auto& [who, c] : consumers_)
-    take(who, c, range, [](offset_range, const lease&) {});
+  end_leases(range);
 }
 
 void dispatch::started(const group& g, message_offset offset, const moment& now) {
