@@ -72,6 +72,15 @@ class BuildFlags(unittest.TestCase):
             built = self.check(root)
             self.assertEqual(built.returncode, 0, built.stdout)
 
+    def test_a_precompiled_header_follows_a_change_of_a_comment(self) -> None:
+        root = self.checkout_with_precompiled_header("precompiled", f'#include "./value.hpp"\n{CLEAN}')
+        for comment in ("short", "a longer one"):
+            (root / "value.hpp").write_text(f"#pragma once\nstruct value {{}}; // {comment}\n")
+            with open(root / "program.cpp", "a", encoding="utf-8") as source:
+                source.write(f"static_assert({len(comment)} > 0);\n")
+            built = self.check(root)
+            self.assertEqual(built.returncode, 0, built.stdout)
+
     def test_the_sanitizers_build_is_cached_across_checkouts_until_its_precompiled_header_changes(self) -> None:
         for name in ("first", "second"):
             root = self.checkout_with_precompiled_header(name, f"static_assert(value == 1);\n{CLEAN}")
