@@ -49,7 +49,7 @@ add_library(waybill_rules STATIC
   rules/delivery/dispatch_suspects.cpp rules/delivery/dispatch_applied.cpp rules/delivery/dispatch_transactions.cpp
   rules/delivery/groups_transactions.cpp rules/delivery/home_table.cpp rules/delivery/part_table.cpp
   rules/delivery/compaction_check.cpp rules/delivery/compaction_pass.cpp rules/delivery/groups_compaction.cpp
-  rules/serving/compaction_handler.cpp rules/serving/growth_handler.cpp
+  rules/serving/compaction_handler.cpp rules/serving/growth_handler.cpp rules/serving/sibling_groups.cpp
   rules/serving/part_handler.cpp rules/serving/transaction_home.cpp rules/serving/transaction_keys.cpp
   rules/serving/transaction_names.cpp rules/serving/consumer_leases.cpp
   rules/replication/offline_reason.cpp)
@@ -143,7 +143,7 @@ waybill_units(waybill_rules
   COLD control "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|story_tra[a-z]+|[a-z]+_view)[.]"
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
-  COLD control "/trash_(eviction|reader)[.]|/access/(logins|users)"
+  COLD control "/(sibling_groups|trash_eviction|trash_reader)[.]|/access/(logins|users)"
   HOT serving "/(access|replication|serving)/"
   HOT delivery .)
 waybill_units(waybill_metadata_rules HOT all .)

@@ -106,7 +106,7 @@
   X(parent_request, 3)                                                                             \
   X(inherited_group, 2)                                                                            \
   X(closed_gate, 3)                                                                                \
-  X(parent_response, 3)                                                                            \
+  X(parent_response, 4)                                                                            \
   X(compaction_view, 5)                                                                            \
   X(audited_compaction, 6)                                                                         \
   /* the trash */                                                                                  \

@@ -200,7 +200,7 @@ void consumer::impl::group_created(const std::vector<std::uint32_t>& partitions)
   if (partitions.empty() || is_finished_)
     return;
   if (!options_.group_created) {
-    if (partitions_ > 0 && is_asking_) // this consumer has been subscribed before
+    if (is_ready_ && is_asking_) // this consumer has been subscribed before
       core_->log("group '" + group_ + "' of '" + topic_ +
                  "' had expired or was deleted, and is created anew: it may have missed messages");
     return;

@@ -27,6 +27,19 @@ frontend::task<bool> has_commit(frontend::loop& on, std::string group, topic_nam
   co_return false;
 }
 
+bool has_offset(const result<offset_result>& each) { return each && each->offset; }
+
+/// A native group has offsets too, so a partition that has the group must agree first.
+frontend::task<offset_results> ensure_everywhere(frontend::loop& on, std::string topic,
+                                                 std::string group, std::uint32_t holder) {
+  const offset_request request{offset_request::kind::ensure, std::move(group)};
+  std::vector<model::group_offset_request> first{{topic, holder, request}};
+  auto results = co_await ask_partitions(on, nullptr, std::move(first));
+  if (results.front())
+    results = co_await ask_topic(on, std::move(topic), request);
+  co_return results;
+}
+
 } // namespace
 
 frontend::task<error> group_host::attach(group_ptr group, group_call& call) {
@@ -126,14 +139,23 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
     request.what = kind::detach;
     results = co_await ask_topic(home_, topic, request);
   }
-  const bool has_position =
-      std::ranges::any_of(results, [](const auto& each) { return each && each->offset; });
+  const bool has_position = std::ranges::any_of(results, has_offset);
+  // The members may have left before a partition had a leader again.
+  const bool ensures = what == kind::detach && has_position && group->ended == error::none &&
+                       group->rules->state().protocol_type == consumer_protocol &&
+                       node_.has_version(cluster_version_0_3) &&
+                       !std::ranges::all_of(results, has_offset);
+  if (ensures) {
+    const auto holder = std::ranges::find_if(results, has_offset) - results.begin();
+    results =
+        co_await ensure_everywhere(home_, topic, request.group, static_cast<std::uint32_t>(holder));
+  }
   for (const auto& each : results) {
     if (each) {
       group->fence_min = std::max(group->fence_min, each->fence);
     } else if (each.error().code == ec::bad_argument || each.error().code == ec::limit_reached) {
       progress.refusal = each.error();
-    } else if (what == kind::attach || !has_position) {
+    } else if (what == kind::attach || ensures || !has_position) {
       progress.is_done = false;
       progress.retry_at = home_.now() + retry_interval;
     }
@@ -167,6 +189,8 @@ frontend::task<error> group_host::remove(group_ptr group, topic_names topics,
   if (!group->rules->state().members.empty())
     co_return error::non_empty_group;
   group->is_removing = true;
+  while (group->running > 0 && group->ended == error::none) // it could create the group again
+    co_await group->changed.next();
   // A write proves that no other node has taken the group, and given it members.
   group->fence_min = std::max(group->fence_min, group->fence + 1);
   auto code = co_await await_stored(group);

@@ -100,8 +100,8 @@ struct leader_terms {
   bool is_clustered = false;
   std::vector<peer_sight> peers{};
   replication_pace pace{};
-  /// A leader that is not the partition's first keeps settled messages for so long, since a
-  /// broadcast may have started in the topic's other partitions meanwhile.
+  /// A leader that is not the partition's first keeps settled messages at least so long, since a
+  /// group may have started in the topic's other partitions meanwhile.
   milliseconds broadcast_grace{};
   restored_directory restored{};
   bool writes_markers = false; ///< the end of a Kafka producer's part takes an offset

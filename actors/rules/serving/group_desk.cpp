@@ -141,6 +141,14 @@ void group_desk::ensure(const join_request& request, answer_to<bool> answer) {
   messages_.find(lead.stamp() - request.start_ago, lead.time().on_answer(found));
 }
 
+void group_desk::inherit(const std::string& group, const group_policy& policy) {
+  const group_record record{group_action::create, group, policy, {}};
+  if (!context_.lead().refusal() && !context_.closed() && !is_changing(group) &&
+      context_.groups().check_create(record, changes_.size()) &&
+      context_.lead().rollbacks().load_from(record.start))
+    append_change(record, [](const result<void>&) {});
+}
+
 void group_desk::create_or_update(const std::string& group, const policy_update& change,
                                   message_offset start, const answer_to<bool>& answer) {
   if (const auto why = context_.lead().refusal())
@@ -240,6 +248,7 @@ void group_desk::discard(const std::string& group, const discard_options& option
       else
         answer(earlier);
     });
+  context_.tell(&partition_observer::removing, group);
   if (const auto why = context_.no_group(group))
     return answer(*why);
   group_record record{group_action::remove, group, {}, {}};
@@ -248,6 +257,7 @@ void group_desk::discard(const std::string& group, const discard_options& option
 }
 
 void group_desk::expire(const std::string& group) {
+  context_.tell(&partition_observer::removing, group);
   group_record record{group_action::remove, group, *context_.groups().policy_of(group), {}};
   record.discard =
       context_.discarding(discard_cause::group_expired,

@@ -24,6 +24,8 @@ public:
   /// Creates the consumer's group if there is none, and answers whether it did. The group exists
   /// during the answer, and no removal of it is appended. @errors as `set`
   void ensure(const join_request& request, answer_to<bool> answer);
+  /// Creates a group that another partition has, if there is room for it. @pre it is missing
+  void inherit(const std::string& group, const group_policy& policy);
   /// As `join_result::age`. This leader knows only of its own time. @pre the group exists
   [[nodiscard]] milliseconds age_of(const std::string& group) const {
     const auto own = created_.find(group);
@@ -51,6 +53,10 @@ public:
   /// An entry that creates, updates or removes the group is not committed yet.
   [[nodiscard]] bool is_changing(const std::string& group) const {
     return changes_.contains(group);
+  }
+  [[nodiscard]] bool is_removing(const std::string& group) const {
+    const auto found = changes_.find(group);
+    return found != changes_.end() && found->second.action == group_action::remove;
   }
   /// @errors `bad_argument` (beyond the log), `limit_reached` (`delivery.skipped-ranges-max`)
   void seek(const std::string& group, const seek_target& target, answer_to<seek_result> answer);

@@ -2,8 +2,7 @@
 // that keep each key's order. Source: docs/internals/growth.md.
 #pragma once
 
-#include "actors/rules/serving/desk_context.hpp"
-#include "actors/rules/serving/growth_requests.hpp"
+#include "actors/rules/serving/sibling_groups.hpp"
 
 namespace waybill {
 
@@ -24,8 +23,9 @@ protected:
 class growth_handler final : public control_observer {
 public:
   /// @param host null: the topic never grows
-  growth_handler(desk_context& context, growth_host* host)
-      : context_{context}, host_{host}, layout_{context.lead().terms().layout} {}
+  growth_handler(desk_context& context, const sibling_groups& siblings, growth_host* host)
+      : context_{context}, siblings_{siblings}, host_{host}, layout_{
+                                                                 context.lead().terms().layout} {}
 
   void set(const topic_layout& layout) { layout_ = layout; }
   void answer_child(const parent_request& request, const answer_to<parent_response>& answer);
@@ -62,6 +62,7 @@ private:
                                                     const partition_split& at) const;
 
   desk_context& context_;
+  const sibling_groups& siblings_;
   growth_host* host_;
   topic_layout layout_;
   std::map<std::string, gate> gates_; ///< the closed ones

@@ -1,5 +1,5 @@
-// What the leader of an added partition asks of its parent. Plain values.
-// Source: docs/internals/growth.md.
+// What the leader of an added partition asks of its parent, or any leader of a sibling. Plain
+// values. Source: docs/internals/growth.md.
 #pragma once
 
 #include "storage/model/records.hpp"
@@ -8,7 +8,7 @@ namespace waybill {
 
 /// It can safely be repeated.
 struct parent_request {
-  count_history counts{}; ///< up to the child's birth
+  count_history counts{}; ///< up to the child's birth; none: a sibling asks for the groups
   milliseconds grace{};
   std::vector<std::string> gated{}; ///< the groups that wait; none: the child is not born yet
 };
@@ -29,8 +29,9 @@ struct closed_gate {
 /// The parent's split is committed.
 struct parent_response {
   log_index index{};                     ///< at or after the split
-  std::vector<inherited_group> groups{}; ///< for a birth
+  std::vector<inherited_group> groups{}; ///< for a birth, or a sibling
   std::vector<closed_gate> closed{};     ///< of the gated groups
+  bool is_complete = false;              ///< for a sibling: no partition has further groups
 };
 
 } // namespace waybill

@@ -46,7 +46,9 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
     return context_.confirm_leadership(report);
   if (request.what == kind::detach || request.what == kind::remove)
     return remove(request, report);
-  const bool is_new = request.what == kind::attach && !context_.groups().has_group(request.group);
+  const bool is_new = request.what != kind::commit && !context_.groups().has_group(request.group);
+  if (request.what == kind::ensure && (!is_new || groups_.is_changing(request.group)))
+    return report(check_not_native(request.group));
   groups_.set(request.group, change_to_offsets(request.routed_by),
               [this, request, is_new, report](const result<void>& done) {
                 if (done && is_new)
@@ -67,6 +69,14 @@ result<void> offset_handler::check_log(std::uint64_t log) const {
     return {};
   return failure{ec::overloaded, "the offset is from before " + context_.lead().subject() +
                                      " was replaced, or got its leader by force; try again"};
+}
+
+result<void> offset_handler::check_not_native(const std::string& group) const {
+  if (const auto policy = context_.groups().policy_of(group);
+      policy && policy->kind == group_kind::leases)
+    return failure{ec::bad_argument, "group \"" + group + "\" of " + context_.lead().subject() +
+                                         " is for consumers of another protocol"};
+  return {};
 }
 
 /// A former member's hold could otherwise arrive after its successor has read the position.

@@ -17,6 +17,7 @@ public:
   void handle(const offset_request& request, const answer_to<offset_result>& answer);
   /// @param log as in `offset_request`
   [[nodiscard]] result<void> check_log(std::uint64_t log) const;
+  [[nodiscard]] result<void> check_not_native(const std::string& group) const;
   /// Creates the group as a commit would. Answers when the hold may be appended.
   void prepare_hold(const held_position& position, const answer_to<void>& answer);
   /// Appends the commit of a position that a transaction has held. Nothing refuses it.

@@ -301,7 +301,8 @@ struct offset_request {
     attach, ///< from now on the partition keeps messages for the group
     commit,
     detach, ///< removes the group if it has no position
-    remove  ///< succeeds if there is no such group
+    remove, ///< succeeds if there is no such group
+    ensure  ///< as attach, but changes no existing group; `bad_argument` for a native one
   };
   kind what = kind::read;
   std::string group{};

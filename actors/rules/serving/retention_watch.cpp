@@ -38,20 +38,23 @@ void retention_watch::set(const retention_settings& settings) {
   context_.turn();
 }
 
-void retention_watch::look() {
+void retention_watch::look(bool may_lack_groups) {
   if (!context_.lead().is_leading())
     return;
   if (!grace_until_ || is_in_grace_)
     look_at_grace();
+  if (std::exchange(may_lack_groups_, may_lack_groups) != may_lack_groups)
+    looked_at_.reset();
   // With retention off, one more entry must say that settled messages are kept no longer.
-  if (!is_dropping_ && (is_in_grace_ || !settings().is_off() || context_.groups().kept_from()))
+  if (!is_dropping_ &&
+      (is_in_grace_ || may_lack_groups_ || !settings().is_off() || context_.groups().kept_from()))
     look_at_retention();
   if (!is_letting_go_)
     let_go_of_skipped();
 }
 
-/// A broadcast instance that started while the partition had no leader has no group here yet, so
-/// nothing else keeps its messages once the other groups have settled them.
+/// A group that started while the partition had no leader does not exist here yet, so nothing else
+/// keeps its messages once the other groups have settled them.
 void retention_watch::look_at_grace() {
   auto& lead = context_.lead();
   const auto now = context_.time().steady;
@@ -74,6 +77,8 @@ retention_settings retention_watch::with_grace() const {
     all = {.keep = all.keep.count() > 0 || was_keeping_ ? keep_in_doubt : milliseconds{0}};
   if (is_in_grace_)
     all.keep = std::max(all.keep, context_.lead().terms().broadcast_grace);
+  if (may_lack_groups_)
+    all.keep = keep_in_doubt;
   return all;
 }
 

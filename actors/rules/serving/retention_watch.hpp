@@ -16,8 +16,8 @@ public:
 
   [[nodiscard]] const retention_settings& settings() const noexcept { return context_.retention(); }
   void set(const retention_settings& settings);
-  /// A step of each turn.
-  void look();
+  /// A step of each turn. @param may_lack_groups as `sibling_groups::must_keep`
+  void look(bool may_lack_groups);
 
 private:
   [[nodiscard]] retention_settings with_grace() const;
@@ -29,7 +29,7 @@ private:
   std::optional<milliseconds> looked_at_; ///< under these settings
   bool was_keeping_ = false; ///< the log was, when this leader began with settings in doubt
   std::optional<milliseconds> grace_until_; ///< none: it has not led yet
-  bool is_in_grace_ = false;
+  bool is_in_grace_ = false, may_lack_groups_ = false;
   bool is_dropping_ = false, is_letting_go_ = false; ///< an entry for it is not committed yet
 };
 

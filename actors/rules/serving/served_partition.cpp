@@ -13,12 +13,15 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
       retention_{context_, retention}, history_{context_}, groups_{context_, with.messages},
       consumers_{context_, groups_, {with.clients, with.messages}},
       parts_{context_, offsets_, consumers_.lengths(), with.peers}, home_{context_, with.peers},
-      growth_{context_, with.growth}, compaction_{context_, with.messages, with.compaction},
-      producers_{context_, retention_, consumers_, parts_, growth_, with.clients},
+      siblings_{context_, groups_, with.growth}, growth_{context_, siblings_, with.growth},
+      compaction_{context_, with.messages, with.compaction}, producers_{context_,   retention_,
+                                                                        consumers_, parts_,
+                                                                        growth_,    with.clients},
       letters_{context_, with.messages, consumers_.lengths()},
       transfers_{context_, letters_, with.transfers}, trash_{context_, groups_,
                                                              consumers_.lengths(), with.messages} {
   observe(history_);
+  observe(siblings_);
   observe(growth_);
   observe(groups_);
   observe(producers_);
@@ -91,7 +94,8 @@ void served_partition::turn() {
   home_.look();
   parts_.check_back();
   expiry_.look();
-  retention_.look();
+  siblings_.look();
+  retention_.look(siblings_.must_keep());
   trash_.look();
   compaction_.look();
   if (leader_.rollbacks().has_work() && context_.has_version_0_3() && !context_.is_disk_full())

@@ -92,6 +92,7 @@ private:
   transaction_home home_;
   transaction_keys keys_{context_, home_};
   transaction_names names_{context_, home_};
+  sibling_groups siblings_;
   growth_handler growth_;
   compaction_handler compaction_;
   publish_desk producers_;

@@ -138,6 +138,8 @@ public:
   virtual void repeated() {}
   virtual void joined(const join_request&) {}
   virtual void left(consumer_id) {}
+  /// The group is to be removed. This partition may not have it.
+  virtual void removing(const std::string& /*group*/) {}
   /// A consumer takes a message, or changes its credit.
   virtual void used() {}
   /// Messages come back without a counted attempt.
