@@ -54,7 +54,8 @@ def stop(cluster: Cluster, node: str, topic: str, partition: int) -> None:
 
 def consume_one(cluster: Cluster, topic: str, partition: int, *words: str) -> None:
     """A broadcast instance gets only what is published after its start."""
-    with cluster.begin("consume", topic, "--max", "1", *words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as consumer:
+    with cluster.begin("consume", topic, "--max", "1", *words, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                       text=True) as consumer:
         def has_ended() -> bool:
             publish(cluster, topic, "first", partition)
             return consumer.poll() is not None

@@ -5,11 +5,15 @@
 #include "actors/rules/serving/growth_handler.hpp"
 #include "storage/model/backoff.hpp"
 
+#include <algorithm>
+
 namespace waybill {
 namespace {
 
 constexpr backoff round_pauses{milliseconds{100}, milliseconds{10'000}};
 constexpr milliseconds keep_max = std::chrono::hours{24};
+/// While a large topic's leaders start, each request would rebuild the node's view of the topic.
+constexpr milliseconds start_per_partition{2};
 
 std::uint32_t partition_count(const topic_layout& layout) {
   return layout.counts.empty() ? 1 : layout.counts.back();
@@ -28,7 +32,9 @@ sibling_groups::sibling_groups(desk_context& context, group_desk& groups, growth
 void sibling_groups::leads() {
   const auto& lead = context_.lead();
   const bool is_first = lead.log().last().index <= log_index{1};
-  asks_at_ = context_.time().steady + (is_first ? milliseconds{0} : lead.terms().broadcast_grace);
+  asks_at_ =
+      context_.time().steady + std::max(is_first ? milliseconds{0} : lead.terms().broadcast_grace,
+                                        start_per_partition * count_);
   if (!is_first || lead.awaited_parent())
     begin_keeping();
 }
