@@ -146,7 +146,8 @@ void topic_world::check_table(std::uint32_t partition, const offset_set& read) {
       continue;
     }
     demand(messages.at(numbers_.at({partition, last})).is_tombstone, "a key has lost its value");
-    demand(of.follower.last_stamp() - covered_.at({partition, last}) >= keep,
+    const auto covered = covered_.find({partition, last});
+    demand(covered != covered_.end() && of.follower.last_stamp() - covered->second >= keep,
            "a tombstone goes early");
     cluster.saw("tables without a tombstone");
   }
