@@ -155,7 +155,7 @@ def listed(cluster, node, name):
 def a_leader_by_force(cluster, leave):
     """One replica alone confirmed the last messages, and does not come back in time."""
     cluster.call("topic", "create", "risky", "--replicas", "2", "--min-in-sync", "1")
-    first, second = partitions(cluster, "risky")[0]["replicas"]
+    first, second = cluster.await_in_sync()["risky", 0]["replicas"]  # at first the leader confirms alone
     kept = cluster.work / "kept"
     cluster.call("publish", "risky", "--receipts", kept, lines=["kept"])
     status, said = cluster.try_call("partition", "force-leader", "risky", "0", second, "--yes-lose-data")
