@@ -7,7 +7,7 @@ using namespace waybill::simulation;
 
 TEST_CASE("a topic keeps its order and its table while it grows and is compacted") {
   std::map<std::string, std::uint64_t> seen;
-  for (std::uint64_t seed = Catch::rngSeed(); seed < Catch::rngSeed() + 400ULL; ++seed) {
+  for (std::uint64_t seed = Catch::rngSeed(); seed < Catch::rngSeed() + 600ULL; ++seed) {
     INFO("waybill-simulate-topics --trace --seed " << seed);
     const auto found = run_topic_history(seed, topic_mistake::none);
     REQUIRE(found.broken.value_or("nothing") == "nothing");

@@ -160,6 +160,9 @@ void group_desk::create_or_update(const std::string& group, const policy_update&
       else
         answer(earlier.error());
     });
+  // Even if nothing changes here: the group may have been inherited after the children's birth.
+  if (const auto why = change.keep_filter ? std::nullopt : context_.outdated(change.routed_by))
+    return answer(*why);
   if (change.only_if_default && has_own_policy(context_, group))
     return answer(false);
   const auto record = record_for(group, change, start);
