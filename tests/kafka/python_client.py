@@ -12,6 +12,9 @@ from typing import Any
 import confluent_kafka  # type: ignore[import]
 import kafka  # type: ignore[import]
 
+sys.dont_write_bytecode = True
+from support.kafka_python import ignore_closed_connections  # noqa: E402
+
 stopping = threading.Event()
 
 
@@ -79,4 +82,5 @@ ROLES: dict[str, dict[str, Callable[..., None]]] = {
 
 if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: stopping.set())
+    ignore_closed_connections()
     ROLES[sys.argv[1]][sys.argv[2]](*sys.argv[3:])

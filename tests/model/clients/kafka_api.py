@@ -11,8 +11,10 @@ from confluent_kafka.admin import AdminClient, ConfigResource  # type: ignore[im
 
 from clients import TIMEOUT, Batch, Reading, Refused, deadline
 from oracle import Message
+from support.kafka_python import ignore_closed_connections
 
 QUIET: dict[str, Any] = {"log_level": 0}
+ignore_closed_connections()
 
 
 @contextlib.contextmanager
