@@ -4,6 +4,7 @@
 
 #include "actors/extension_board.hpp"
 #include "actors/grown_topics.hpp"
+#include "actors/link_outages.hpp"
 #include "actors/messages.hpp"
 #include "actors/partition_bell.hpp"
 #include "actors/rules/cluster_version.hpp"
@@ -90,6 +91,8 @@ struct node_context {
   std::atomic<bool> pending_near{false};
   /// Free space is below `storage.disk-free-min`: leaders refuse to take new messages.
   std::atomic<bool> disk_full{false};
+  std::atomic<bool> is_disk_short{false}; ///< it is below twice that
+  link_outages outages;                   ///< kept by the partition and link supervisors
 
   /// Only rises once the cluster has a topic; kept by the version keeper.
   std::atomic<std::uint32_t> cluster_version{newest_cluster_version};

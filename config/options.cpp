@@ -366,8 +366,8 @@ void add_node(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.node.replica_lag; }));
   to.push_back(span(
       "node.broadcast-grace", "10s",
-      "How long a partition's new leader in a cluster keeps settled messages at least, for "
-      "groups that started while the partition was offline; 0 keeps none.",
+      "How long a partition keeps settled messages at least after a failover, for groups that "
+      "started while it was offline; with 0 it never keeps any for them.",
       milliseconds{0}, milliseconds{86'400'000},
       [](auto& in) -> auto& { return in.node.broadcast_grace; }));
   to.push_back(span(

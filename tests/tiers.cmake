@@ -16,7 +16,8 @@ set(WAYBILL_QUICK_TESTS
   nouns_test store_test segments_test fault_env_test storage_faults_test
   # Actors
   failures_test pass_on_test partition_supervisor_test replica_follower_test partition_leader_test
-  delivery_pump_test lost_lists_test partition_loads_test alarm_desk_test cluster_picture_test crossing_test links_test
+  delivery_pump_test lost_lists_test
+  link_outages_test partition_loads_test alarm_desk_test cluster_picture_test crossing_test links_test
   storage_reader_test story_reader_test storage_writer_test actors_alone_test
   # The client library, the command line and the node's other parts
   client_test cli_parts_test trace_text_test groups_text_test message_record_test other_input_test

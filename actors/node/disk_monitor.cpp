@@ -93,6 +93,7 @@ void disk_monitor::look() {
   free_bytes_ = *free;
   space_.look(free_bytes_);
   watch_.look(free_bytes_, now_of(self_).steady);
+  node_.is_disk_short = free_bytes_ / 2 < watch_.minimum();
   if (watch_.is_full() == node_.disk_full)
     return;
   const bool is_configured = watch_.minimum() == node_.bounds.storage.disk_free_min;

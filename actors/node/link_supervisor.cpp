@@ -90,6 +90,9 @@ struct link_supervisor_state {
   /// A restarted partition supervisor is told the reachable nodes, and those nodes get its handle.
   void tick() {
     self->delayed_send(self, look_interval, atom::tick_v);
+    const auto time = now_of(*self).steady;
+    args.node->outages.note_running(
+        time, time + std::max(2 * look_interval, args.node->cluster.session_timeout / 2));
     if (args.record != with_versions(args.record, *args.node)) // an upgrade has been finalized
       announce();
     end_removed_links();

@@ -35,11 +35,11 @@ leader_terms terms_of(const partition_leader_args& args) {
                      .replicas = args.replicas,
                      .is_clustered = args.node->cluster.is_clustered,
                      .pace = pace_of(args.node->cluster),
+                     .broadcast_grace = args.node->cluster.broadcast_grace,
                      .restored = args.node->restored,
                      .writes_markers = args.node->writes_markers,
-                     .layout = args.layout};
-  if (terms.is_clustered && args.partitions > 1)
-    terms.broadcast_grace = args.node->cluster.broadcast_grace;
+                     .layout = args.layout,
+                     .topic_created = args.topic_created};
   for (const auto& each : args.peers)
     terms.peers.push_back({each.node, each.process, each.now});
   return terms;
@@ -202,6 +202,8 @@ private:
     replicas_.hear(news);
     lead().hear({news.node, news.process, news.now}, now());
     alarms_.check_racks();
+    if (news.now == peer_state::up) // that node's consumers may have created groups elsewhere
+      served_.context().turn();
   }
 
   void lose(const caf::down_msg& down) {

@@ -26,8 +26,8 @@ struct partition_leader_args {
   std::vector<peer_news> peers; ///< other nodes as they are now
   /// What the former follower has applied; null: the log is read from the checkpoint on.
   snapshot_ptr applied;
-  std::uint32_t partitions = 1; ///< of the topic
   topic_layout layout{};
+  wall_time topic_created{};
 };
 
 /// Promises the epoch, appends its start, applies what the log holds beyond the checkpoint, and

@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/held_messages.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/serving/broadcast_start.hpp"
+#include "actors/rules/serving/growth_requests.hpp"
 #include "actors/session/consumer_session.hpp"
 #include "actors/topic_leaders.hpp"
 
@@ -52,12 +53,17 @@ struct consumer_partitions {
   std::size_t fruitless_rounds = 0; ///< rebalancing rounds since the last delivery
   bool is_paused = false;           ///< no leader has credit
   std::uint32_t takes_from = 0;     ///< partitions that takes have asked
-  std::set<std::uint32_t> created;  ///< partitions in which this session has created the group
+  bool is_creator = false;          ///< this session has created the group in some partition
+  std::set<std::uint32_t> created;  ///< those partitions, if the client is to be told
   milliseconds opening_since{};
   std::optional<broadcast_start> broadcast; ///< none: it is no broadcast
 
   [[nodiscard]] const subscribe_call& what() const { return args.subscription; }
   [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
+  /// A silent leader knows by then that it is unreachable, and keeps messages for a new group.
+  [[nodiscard]] milliseconds silence_noticed_at() const {
+    return opening_since + args.node->cluster.session_timeout / 2 + leader_wait;
+  }
 
   /// Settled or lost: either way this consumer no longer holds the messages.
   void release(std::uint32_t partition, const std::vector<offset_range>& ranges) {

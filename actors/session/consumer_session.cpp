@@ -17,9 +17,6 @@ namespace {
 constexpr milliseconds rebalance_interval{50};
 /// The interval after a credit smaller than the number of partitions has gone round in vain.
 constexpr milliseconds idle_rebalance_interval{250};
-/// How long a subscription that has joined some partitions waits for those without a leader, or
-/// whose leader does not answer.
-constexpr milliseconds joining_patience{1'000};
 /// How long a subscription with group settings waits for leaders that have not created its group.
 constexpr milliseconds group_creation_timeout{5'000};
 constexpr milliseconds look_up_pause_max{1'000};
@@ -68,7 +65,7 @@ struct consumer_session_state : consumer_partitions {
     if (const auto* why = not_ready(found))
       return refuse(*why);
     opening_since = now_of(*self).steady;
-    opens_by = opening_since + joining_patience;
+    opens_by = opening_since + leader_wait;
     for (std::uint32_t number = 0; number < places.size(); ++number) {
       const auto& partition = found.partitions[number];
       awaited_count += partition.leader || !partition.out_of_service;
@@ -101,9 +98,11 @@ struct consumer_session_state : consumer_partitions {
       broadcast->prepare(number, request, now_of(*self).steady);
     const auto receiver = caf::actor_cast<receiver_actor>(self);
     const auto on_joined = [this, number, leader](const join_result& told) {
-      if (told.created && opening)
+      is_creator = is_creator || told.created;
+      const bool is_reported = told.created && what().settings.any();
+      if (is_reported && opening)
         created.insert(number);
-      else if (told.created)
+      else if (is_reported)
         args.port->group_created(what().subscription, number);
       if (places[number].leader == leader) // else the leader has ended meanwhile
         joined(number, told);
@@ -112,7 +111,7 @@ struct consumer_session_state : consumer_partitions {
       if (places[number].leader == leader)
         not_joined(number, to_failure(error));
     };
-    if (what().settings.any())
+    if (what().settings.any() || (places.size() > 1 && args.node->has_version(cluster_version_0_3)))
       self->request(leader, patience(), atom::subscribe_v, receiver, request)
           .then(on_joined, on_error);
     else
@@ -154,6 +153,8 @@ struct consumer_session_state : consumer_partitions {
       if (now - opening_since >= group_creation_timeout)
         return refuse(not_created(what(), static_cast<std::uint32_t>(awaited - places.begin())));
       opens_by = now + look_up_again;
+    } else if (is_creator && awaited != places.end() && now < silence_noticed_at()) {
+      opens_by = silence_noticed_at();
     } else if (joined_count == 0) {
       refuse(last_refusal.value_or(
           failure{ec::not_leader, "no leader of \"" + what().topic + "\" responds; try again"}));

@@ -28,6 +28,9 @@ private:
 
   void ask_parent(std::uint32_t parent, const parent_request& request,
                   host_answer<parent_response> then) override;
+  [[nodiscard]] milliseconds unreachable_at(milliseconds /*now*/) const override {
+    return milliseconds::min();
+  }
   void born() override {}
   void raise_counts(const count_history& counts) override;
 

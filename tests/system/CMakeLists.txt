@@ -95,7 +95,7 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
   copy plain_answers
   trash_commands deleted_topics trash_causes trash_disk interrupted_deletion
   chains closed_node closed_cluster cluster_init upgrade slow_line
-  files filters transactions late_groups messaging_cluster messaging_audit messaging_alarms)
+  files filters transactions messaging_cluster messaging_audit messaging_alarms)
   add_test(NAME ${subject} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py
            --bin ${PROJECT_BINARY_DIR}/apps)
   waybill_label(${subject} LABELS system)
@@ -120,6 +120,10 @@ foreach(subject IN ITEMS restore standby)
     PROGRAMS waybill waybilld waybill-kill-at-step
     LABELS system)
 endforeach()
+waybill_program_test(late_groups
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/late_groups_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill waybilld waybill-machine-faults
+  LABELS system TIMEOUT 600)
 waybill_program_test(takeover
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld

@@ -1,31 +1,37 @@
 #!/usr/bin/python3
-"""A group that starts while a partition is offline gets that partition's later messages, even if its consumers have left.
+"""A group that starts while a partition is offline or unreachable gets that partition's later messages, even if its
+consumers have left. It needs root, for network namespaces.
 
 Example: tests/system/late_groups_test.py --bin build/release/apps
 """
+import contextlib
 import os
 import subprocess
 import sys
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parent.parent / "kafka"))
-from group_clients import Member, await_shares  # type: ignore[import] # noqa: E402
+from group_clients import Member, await_shares, outsider  # type: ignore[import] # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster import Cluster, a_cluster  # noqa: E402
-from support.kafka_brokers import produce  # noqa: E402
+from support.cluster import Cluster, work_folder  # noqa: E402
+from support.kafka_brokers import produce, read_partition, try_commit  # noqa: E402
+from support.network import Namespaces  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
+from support.zookeeper import ZOOKEEPER  # noqa: E402
 
 GRACE = 2  # seconds
 COUNT = 30
+SHORT_DISK = 1900 << 20  # bytes, between storage.disk-free-min and twice that
 INSTANCE = ("--group", "cache", "--broadcast", "--instance", "a")
 
 
-def publish(cluster: Cluster, topic: str, word: str, *partitions: int) -> set[str]:
+def publish(cluster: Cluster, topic: str, word: str, *partitions: int, node: str = "") -> set[str]:
+    address = cluster.addresses("kafka")[node] if node else cluster.kafka
     lines = {f"{word}-{partition}-{n}": partition for partition in partitions for n in range(COUNT)}
-    produce(cluster.kafka, topic, [{"value": line, "partition": partition} for line, partition in lines.items()],
-            {"log_level": 0})
+    produce(address, topic, [{"value": line, "partition": partition} for line, partition in lines.items()], {"log_level": 0})
     return set(lines)
 
 
@@ -111,6 +117,20 @@ def messages_stay_while_the_groups_are_unknown(cluster: Cluster) -> None:
     must("the group gets what the other has settled meanwhile", not missing, missing)
 
 
+def a_filter_does_not_release_the_first_batch(cluster: Cluster) -> None:
+    """The partition returns empty, so it begins to keep in the turn in which the filter rejects that batch."""
+    place = create(cluster, "filtered")["filtered"]
+    cluster.call("topic", "set", "filtered", "--trash", "0")
+    cluster.call("group", "set", "filtered", "other", "--filter", "KEY = 'none'")
+    stop(cluster, "3", "filtered", place["3"])
+    consume_one(cluster, "filtered", place["1"], "--group", "late", "--expires", "1h")
+    cluster.start("3")
+    wanted = publish(cluster, "filtered", "after", place["3"])
+    time.sleep(GRACE)
+    missing = wanted - drain(cluster, "filtered", "--group", "late", "--expires", "1h")
+    must("the late group gets what the filter has rejected", not missing, missing)
+
+
 def a_refused_kafka_member_leaves_the_group_native(cluster: Cluster) -> None:
     place = create(cluster, "native")["native"]
     stop(cluster, "3", "native", place["3"])
@@ -143,16 +163,91 @@ def a_deleted_group_stays_deleted_and_settled_messages_go(cluster: Cluster) -> N
     must("no deleted group is back", [each["group"] for each in cluster.objects("group", "list", "alone")] == ["other"])
 
 
+def a_leader_that_was_unreachable_gets_the_group(cluster: Cluster) -> None:
+    """Node 3 keeps its session with ZooKeeper, so no partition gets a new leader."""
+    cases = {"fresh": 0, "known": 2 * GRACE}  # the age of the outage, in seconds
+    for topic, age in cases.items():
+        place = create(cluster, topic)[topic]
+        time.sleep(GRACE)
+        publish(cluster, topic, "first", place["1"])
+        cluster.network.cut("3", ["1"], ["in", "out"])
+        time.sleep(age)
+        cluster.nodes["1"].waybill.call("consume", topic, "--group", "late", "--max", "1")
+        wanted = publish(cluster, topic, "during", place["3"], node="3")
+        cluster.nodes["3"].waybill.call("consume", topic, "--group", "other", "--max", str(COUNT))
+        time.sleep(2 * GRACE)
+        cluster.heal("3")
+        until("every partition has the group", lambda: cluster.try_call("group", "list", topic)[0] == 0
+              and partitions_of(cluster, topic, "late") == 3)
+        missing = wanted - drain(cluster, topic, "--group", "late")
+        must(f"the group gets what the other has settled during a {topic} outage", not missing, missing)
+
+
+def a_single_node_waits_for_a_kafka_group(cluster: Cluster) -> None:
+    """To the second partition, the group looks like one whose coordinator is late."""
+    cluster.call("topic", "create", "single", "--partitions", "2")
+    cluster.call("group", "set", "single", "other")
+    publish(cluster, "single", "before", 0, 1)
+    with outsider(cluster.kafka, "late") as client:
+        until("the group commits in one partition", lambda: try_commit(client, "single", [0], 0))
+    must("it exists only there", partitions_of(cluster, "single", "late") == 1)
+    cluster.stop()
+    cluster.start()
+    must("the other group gets everything", len(drain(cluster, "single", "--group", "other")) == 2 * COUNT)
+    time.sleep(2 * GRACE)
+    must("the second partition has kept its messages", len(read_partition(cluster.kafka, "single", 1)) == COUNT)
+
+
+def a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full(cluster: Cluster) -> None:
+    place = create(cluster, "waiting")["waiting"]
+    cluster.stop("1", "2", "3")
+    cluster.start("3")
+    third = cluster.nodes["3"].waybill
+
+    def alarm() -> str:
+        return "".join(line for line in third.try_call("alarms", "--json")[1].splitlines() if '"groups-missing"' in line)
+
+    def kept() -> int:
+        return len(read_partition(cluster.addresses("kafka")["3"], "waiting", place["3"]))
+    publish(cluster, "waiting", "kept", place["3"], node="3")
+    third.call("consume", "waiting", "--group", "other", "--max", str(COUNT))
+    until("the alarm names the silent partition", lambda: "keeps settled" in alarm() and "does not respond" in alarm())
+    must("the messages are kept", kept() == COUNT)
+    cluster.limit_disk("3", SHORT_DISK)
+    until("the alarm says that they are released", lambda: "disk space is short" in alarm())
+    until("and they are", lambda: kept() == 0)
+    publish(cluster, "waiting", "there is still room", place["3"], node="3")
+    cluster.start()
+    until("the alarm ends", lambda: not alarm())
+
+
+def run(cluster: Cluster, *cases: Callable[[Cluster], None]) -> None:
+    with cluster:
+        for case in cases:
+            say(case.__name__.replace("_", " "))
+            case(cluster)
+        until("the books balance", lambda: cluster.audit()[0] == 0)
+
+
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
     os.environ.update({"WAYBILLD_NODE_BROADCAST_GRACE": f"{GRACE}s", "WAYBILLD_KAFKA_REBALANCE_DELAY": "0s",
                        "WAYBILLD_PARTITIONS_RETENTION_INTERVAL": "500ms"})
-    with a_cluster(binaries) as cluster:
-        for case in (groups_reach_a_returning_partition, messages_stay_while_the_groups_are_unknown,
-                     a_refused_kafka_member_leaves_the_group_native, a_deleted_group_stays_deleted_and_settled_messages_go):
-            say(case.__name__.replace("_", " "))
-            case(cluster)
-        until("the books balance", lambda: cluster.audit()[0] == 0)
+    if why_not := Namespaces.why_not():
+        sys.exit(f"SKIPPED: {why_not}")
+    with work_folder() as work:
+        run(Cluster(binaries, work), groups_reach_a_returning_partition, messages_stay_while_the_groups_are_unknown,
+            a_filter_does_not_release_the_first_batch, a_refused_kafka_member_leaves_the_group_native,
+            a_deleted_group_stays_deleted_and_settled_messages_go)
+    with work_folder() as work, contextlib.closing(Namespaces([*"123", ZOOKEEPER])) as network:
+        run(Cluster(binaries, work, 3, "--net.allow-insecure=true", network=network),
+            a_leader_that_was_unreachable_gets_the_group)
+    with work_folder() as work:
+        run(Cluster(binaries, work, 1, zookeeper=False), a_single_node_waits_for_a_kafka_group)
+    with work_folder() as work:
+        cluster = Cluster(binaries, work, 3, "--node.broadcast-grace=50ms", "--storage.disk-free-min=1GiB")
+        cluster.preload_faults()
+        run(cluster, a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full)
 
 
 if __name__ == "__main__":

@@ -16,6 +16,21 @@ void layout_host::leads() {
     scope_.self->send(scope_.parent, atom::stored_v, scope_.partition, lead.leading());
 }
 
+void layout_host::ends(const failure& /*told*/) {
+  pass_ended({ec::none, {}});
+  lacks_groups({});
+}
+
+void layout_host::lacks_groups(const std::string& text) {
+  const bool is_raised = !text.empty();
+  if (!std::exchange(has_groups_alarm_, is_raised) && !is_raised)
+    return;
+  raise_alarm(*scope_.self, {"groups-missing", scope_.name(), alarm_level::warning,
+                             served_.lead().subject() + " " +
+                                 (is_raised ? text : "no longer waits for groups on this node"),
+                             is_raised});
+}
+
 void layout_host::ask_parent(std::uint32_t parent, const parent_request& request,
                              host_answer<parent_response> then) {
   if (const auto why = served_.lead().refusal();
@@ -62,7 +77,7 @@ void layout_host::run(compaction_pass_ptr pass, wall_time now, host_answer<compa
 
 void layout_host::pass_ended(const failure& why) {
   const bool has_failed = why.code != ec::none;
-  if (!std::exchange(has_alarm_, has_failed) && !has_failed)
+  if (!std::exchange(has_compaction_alarm_, has_failed) && !has_failed)
     return;
   const auto subject = "compaction of " + served_.lead().subject();
   raise_alarm(

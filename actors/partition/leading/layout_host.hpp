@@ -16,10 +16,14 @@ public:
 private:
   /// Nobody hears of the leader of an added partition before its birth.
   void leads() override;
-  void ends(const failure& /*told*/) override { pass_ended({ec::none, {}}); }
+  void ends(const failure& /*told*/) override;
+  void lacks_groups(const std::string& text) override;
 
   void ask_parent(std::uint32_t parent, const parent_request& request,
                   host_answer<parent_response> then) override;
+  [[nodiscard]] milliseconds unreachable_at(milliseconds now) const override {
+    return scope_.node->outages.latest(now);
+  }
   void born() override { leads(); }
   void raise_counts(const count_history& counts) override;
 
@@ -31,7 +35,7 @@ private:
   const leader_scope& scope_;
   const served_partition& served_;
   std::optional<milliseconds> unborn_since_; ///< none once the supervisor knows why it waits
-  bool has_alarm_ = false;
+  bool has_compaction_alarm_ = false, has_groups_alarm_ = false;
 };
 
 } // namespace waybill

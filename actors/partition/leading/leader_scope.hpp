@@ -35,6 +35,7 @@ public:
 
 private:
   [[nodiscard]] bool is_disk_full() const override { return node->disk_full; }
+  [[nodiscard]] bool is_disk_short() const override { return node->is_disk_short; }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return node->pending_bytes; }
   [[nodiscard]] std::uint64_t draw() override { return random_(); }
   [[nodiscard]] bool has_version_0_3() const override {

@@ -142,8 +142,8 @@ void own_copy::begin_leader(won_claim won) {
                              .replicas = topic_.record.replicas,
                              .peers = {},
                              .applied = std::move(won.applied),
-                             .partitions = topic_.record.partitions,
-                             .layout = layout_of(topic_.record)};
+                             .layout = layout_of(topic_.record),
+                             .topic_created = topic_.record.created};
   for (const auto& [node, each] : all_.peers.news_for_leaders())
     args.peers.push_back(each);
   leader_ = spawn_partition_leader(scope_.self->system(), std::move(args));

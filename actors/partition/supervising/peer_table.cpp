@@ -13,6 +13,9 @@ peer_table::peer_table(const supervisor_scope& scope)
                            pace_of(scope.node->cluster), scope.now().steady) {}
 
 void peer_table::hear(const peer_news& news) {
+  if (news.now == peer_state::up && !view_.is_up(news.node) &&
+      view_.process_of(news.node) == news.process)
+    scope_.node->outages.note_reconnect(scope_.now().steady);
   news_.insert_or_assign(news.node, news);
   view_.hear({news.node, news.process, news.now}, scope_.now().steady);
   update_board();
@@ -39,7 +42,16 @@ void peer_table::take_states(const versioned_list& records) {
   update_board();
 }
 
+bool peer_table::has_unreached_node() const {
+  return std::ranges::any_of(listed_, [this](const auto& each) {
+    const auto& [node, record] = each;
+    return node != scope_.node->node && !view_.is_up(node) &&
+           !(view_.is_gone(node) && view_.process_of(node) == record.process);
+  });
+}
+
 void peer_table::update_board() {
+  scope_.node->outages.set(has_unreached_node(), scope_.now().steady);
   auto racks = *scope_.node->racks.load();
   for (const auto& [node, record] : listed_)
     racks.insert_or_assign(node, record.rack);

@@ -49,6 +49,8 @@ public:
 private:
   /// Removed, and not running.
   [[nodiscard]] bool is_forgotten(const std::string& node) const;
+  /// One that runs, as far as is known.
+  [[nodiscard]] bool has_unreached_node() const;
   void update_board();
 
   const supervisor_scope& scope_;

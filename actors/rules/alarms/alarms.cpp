@@ -160,6 +160,11 @@ constexpr std::array kinds{
         "compaction-failed",
         "A partition cannot be compacted, so it grows. Nothing was removed by the failed step.",
         "Run `waybill audit TOPIC`. The leader keeps trying."},
+    alarm_kind{"groups-missing",
+               "A partition may lack a new group, and keeps settled messages for it until disk "
+               "space is short.",
+               "Bring back the topic's other partitions, or the link between the nodes. Start the "
+               "named group's consumer, or delete the group."},
     alarm_kind{"queue-full", "A group or queue has reached its length limit, and refuses messages.",
                "Add consumers, or raise the limit with `waybill group set` or the queue's policy."},
     alarm_kind{"queue-overflowing",

@@ -100,12 +100,13 @@ struct leader_terms {
   bool is_clustered = false;
   std::vector<peer_sight> peers{};
   replication_pace pace{};
-  /// A leader that is not the partition's first keeps settled messages at least so long, since a
-  /// group may have started in the topic's other partitions meanwhile.
+  /// After a failover, a leader keeps settled messages at least so long, since a group may have
+  /// started in the topic's other partitions meanwhile. 0: it never keeps any for such a group.
   milliseconds broadcast_grace{};
   restored_directory restored{};
   bool writes_markers = false; ///< the end of a Kafka producer's part takes an offset
   topic_layout layout{};
+  wall_time topic_created{};
 };
 
 } // namespace waybill

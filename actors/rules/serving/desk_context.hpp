@@ -28,6 +28,7 @@ public:
   [[nodiscard]] deliveries& leases() const { return leader_.leases(); }
   /// This node's disk is full, or that of a replica without which nothing is committed.
   [[nodiscard]] bool is_disk_full() const;
+  [[nodiscard]] bool is_disk_short() const { return node_.is_disk_short(); }
   [[nodiscard]] const retention_settings& retention() const noexcept { return retention_; }
   void set_retention(const retention_settings& settings) { retention_ = settings; }
   [[nodiscard]] bool has_version_0_3() const { return node_.has_version_0_3(); }

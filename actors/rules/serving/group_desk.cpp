@@ -260,7 +260,6 @@ void group_desk::discard(const std::string& group, const discard_options& option
 }
 
 void group_desk::expire(const std::string& group) {
-  context_.tell(&partition_observer::removing, group);
   group_record record{group_action::remove, group, *context_.groups().policy_of(group), {}};
   record.discard =
       context_.discarding(discard_cause::group_expired,

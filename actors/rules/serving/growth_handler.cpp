@@ -189,8 +189,10 @@ void growth_handler::answer_child(const parent_request& request,
                                   const answer_to<parent_response>& answer) {
   if (const auto why = context_.lead().refusal())
     return answer(*why);
-  if (request.counts.empty())
+  if (request.counts.empty()) {
+    context_.turn(); // an idle leader has not noticed that it was unreachable
     return answer(siblings_.describe());
+  }
   split(request.counts, request.grace);
   if (state().count() < request.counts.back())
     return answer(context_.is_splitting());

@@ -11,6 +11,8 @@ public:
   /// Asks the leader of that partition of the topic once. Answers later, and within a few seconds.
   virtual void ask_parent(std::uint32_t parent, const parent_request& request,
                           host_answer<parent_response> then) = 0;
+  /// The latest time, up to `now`, at which another node's consumers could not reach this node.
+  [[nodiscard]] virtual milliseconds unreachable_at(milliseconds now) const = 0;
   /// The partition serves clients from now on.
   virtual void born() = 0;
   /// The log has a higher count than the topic's record. Is repeated until the record has it.

@@ -6,6 +6,9 @@
 
 namespace waybill {
 
+/// How long a subscription waits for partitions without a leader, or whose leader does not answer.
+inline constexpr milliseconds leader_wait{1'000};
+
 /// It can safely be repeated.
 struct parent_request {
   count_history counts{}; ///< up to the child's birth; none: a sibling asks for the groups

@@ -41,42 +41,23 @@ void retention_watch::set(const retention_settings& settings) {
 void retention_watch::look(bool may_lack_groups) {
   if (!context_.lead().is_leading())
     return;
-  if (!grace_until_ || is_in_grace_)
-    look_at_grace();
+  if (!std::exchange(has_led_, true))
+    was_keeping_ = settings().is_in_doubt && context_.groups().kept_from();
   if (std::exchange(may_lack_groups_, may_lack_groups) != may_lack_groups)
     looked_at_.reset();
   // With retention off, one more entry must say that settled messages are kept no longer.
-  if (!is_dropping_ &&
-      (is_in_grace_ || may_lack_groups_ || !settings().is_off() || context_.groups().kept_from()))
+  if (!is_dropping_ && (may_lack_groups_ || !settings().is_off() || context_.groups().kept_from()))
     look_at_retention();
   if (!is_letting_go_)
     let_go_of_skipped();
 }
 
-/// A group that started while the partition had no leader does not exist here yet, so nothing else
-/// keeps its messages once the other groups have settled them.
-void retention_watch::look_at_grace() {
-  auto& lead = context_.lead();
-  const auto now = context_.time().steady;
-  if (!grace_until_) {
-    was_keeping_ = settings().is_in_doubt && context_.groups().kept_from();
-    const bool is_needed = lead.log().last().index > log_index{1} && context_.has_version_0_3();
-    grace_until_ = now + (is_needed ? lead.terms().broadcast_grace : milliseconds{0});
-  }
-  if (std::exchange(is_in_grace_, now < *grace_until_) && !is_in_grace_)
-    looked_at_.reset();
-  if (is_in_grace_)
-    lead.wake_at(*grace_until_);
-}
-
-retention_settings retention_watch::with_grace() const {
+retention_settings retention_watch::in_effect() const {
   auto all = settings();
   all.bytes =
       published_limit(context_.groups().compaction(), context_.lead().state().keeper(), all.bytes);
   if (all.is_in_doubt)
     all = {.keep = all.keep.count() > 0 || was_keeping_ ? keep_in_doubt : milliseconds{0}};
-  if (is_in_grace_)
-    all.keep = std::max(all.keep, context_.lead().terms().broadcast_grace);
   if (may_lack_groups_)
     all.keep = keep_in_doubt;
   return all;
@@ -95,7 +76,7 @@ void retention_watch::look_at_retention() {
   const auto& groups = context_.groups();
   const auto unread =
       context_.has_version_0_3() ? std::optional{first_unread(groups)} : std::nullopt;
-  auto seen = lead.state().keeper().look(with_grace(), groups.kept_from(), now.wall, unread,
+  auto seen = lead.state().keeper().look(in_effect(), groups.kept_from(), now.wall, unread,
                                          groups.transactions().retention_end());
   context_.tell(&partition_observer::endangered, seen.endangered_below);
   if (!seen.change || !lead.rollbacks().load_before(seen.change->dropped_below))

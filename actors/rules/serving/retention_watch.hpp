@@ -20,16 +20,14 @@ public:
   void look(bool may_lack_groups);
 
 private:
-  [[nodiscard]] retention_settings with_grace() const;
-  void look_at_grace();
+  [[nodiscard]] retention_settings in_effect() const;
   void look_at_retention();
   void let_go_of_skipped();
 
   desk_context& context_;
   std::optional<milliseconds> looked_at_; ///< under these settings
   bool was_keeping_ = false; ///< the log was, when this leader began with settings in doubt
-  std::optional<milliseconds> grace_until_; ///< none: it has not led yet
-  bool is_in_grace_ = false, may_lack_groups_ = false;
+  bool has_led_ = false, may_lack_groups_ = false;
   bool is_dropping_ = false, is_letting_go_ = false; ///< an entry for it is not committed yet
 };
 

@@ -39,6 +39,7 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
 
 void served_partition::set_layout(const topic_layout& layout, const moment& now) {
   leader_.time().set(now);
+  siblings_.set(layout);
   growth_.set(layout);
   compaction_.set(layout.compaction);
   context_.note_compacted(layout.compaction.has_value());
@@ -70,6 +71,7 @@ void served_partition::transact(const transaction_request& request, const moment
 
 /// Follows each event that clients may have to hear of. The order is the point:
 /// - Receipts go first. They are ready, and packing deliveries can take milliseconds.
+/// - Retention comes before anything is settled: the partition may have to keep that.
 /// - Filters come before proposals, which settle what they reject.
 /// - Proposals go to the disk before deliveries are packed, so that both happen at once.
 /// - Settlements come before deliveries: a message that was given back may go out again at once.
@@ -82,6 +84,8 @@ void served_partition::turn() {
   if (has_groups)
     consumers_.pass_time();
   growth_.look();
+  siblings_.look();
+  retention_.look(siblings_.must_keep());
   if (has_groups && leader_.is_leading())
     consumers_.examine();
   transactions_.propose();
@@ -94,8 +98,6 @@ void served_partition::turn() {
   home_.look();
   parts_.check_back();
   expiry_.look();
-  siblings_.look();
-  retention_.look(siblings_.must_keep());
   trash_.look();
   compaction_.look();
   if (leader_.rollbacks().has_work() && context_.has_version_0_3() && !context_.is_disk_full())

@@ -4,6 +4,7 @@ waybill_test(partition_supervisor_test PROGRAM local_actor_tests
   SOURCES partition_supervisor_test.cpp LIBRARIES waybill_fault_env)
 waybill_test(delivery_pump_test PROGRAM local_actor_tests
   SOURCES delivery_pump_test.cpp LIBRARIES waybill_format CapnProto::capnp)
+waybill_test(link_outages_test PROGRAM local_actor_tests SOURCES link_outages_test.cpp)
 waybill_test(lost_lists_test PROGRAM local_actor_tests SOURCES lost_lists_test.cpp)
 waybill_test(partition_loads_test PROGRAM local_actor_tests SOURCES partition_loads_test.cpp)
 waybill_test(cluster_picture_test PROGRAM local_actor_tests SOURCES cluster_picture_test.cpp)

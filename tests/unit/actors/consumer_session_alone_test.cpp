@@ -11,16 +11,21 @@ namespace {
 struct delivering_leader : dummy {
   explicit delivering_leader(stage& on) {
     spawn<caf::replies_to<atom::join, receiver_actor, join_request>::with<milliseconds>,
+          caf::replies_to<atom::subscribe, receiver_actor, join_request>::with<join_result>,
           caf::replies_to<atom::credit, consumer_id, std::uint32_t, std::uint64_t>::with<done>,
           caf::replies_to<atom::leave, consumer_id, leaving>::with<done>,
           caf::replies_to<atom::take, consumer_id>::with<taken_message>,
           caf::reacts_to<atom::settle, settle_request>>(on.system, [this](auto self) {
       return std::tuple{
           [this, self](atom::join, const receiver_actor& who, const join_request& request) {
-            session = who;
-            joins.push_back(request);
-            credit = {request.credit_messages, request.credit_bytes};
+            enter(who, request);
             return answer<milliseconds>(self, [] { return milliseconds{30'000}; });
+          },
+          [this, self](atom::subscribe, const receiver_actor& who, const join_request& request) {
+            enter(who, request);
+            return answer<join_result>(self, [this] {
+              return join_result{milliseconds{30'000}, creates};
+            });
           },
           [this, self](atom::credit, consumer_id, std::uint32_t messages, std::uint64_t bytes) {
             credit = {messages, bytes};
@@ -43,8 +48,15 @@ struct delivering_leader : dummy {
     });
   }
 
+  void enter(const receiver_actor& who, const join_request& request) {
+    session = who;
+    joins.push_back(request);
+    credit = {request.credit_messages, request.credit_bytes};
+  }
+
   receiver_actor session;
   std::vector<join_request> joins;
+  bool creates = false; ///< the group
   int leavings = 0, takes = 0;
   credit_share credit;                 ///< as last told
   std::optional<message_offset> ready; ///< what every take finds
@@ -190,6 +202,18 @@ TEST_CASE("a subscription waits a second for a silent leader, and its deliveries
   s.pass(instant);
   CHECK(s.port->answer_of<subscription_info>(0).partitions == 2);
   CHECK(s.port->delivered == numbers{1});
+}
+
+TEST_CASE("a subscription that creates its group waits until a silent leader's link times out") {
+  consumer_stage s;
+  s.directory.leaders = {&s.first, &s.second};
+  s.first.creates = s.second.holds = true;
+  s.subscribe();
+  s.pass(std::chrono::seconds{1});
+  s.pass(s.node->cluster.session_timeout / 2 - instant);
+  CHECK(s.port->answered.empty());
+  s.pass(instant);
+  CHECK(s.port->answer_of<subscription_info>(0).partitions == 2);
 }
 
 TEST_CASE("a consumer session answers its closing only after the acks before it") {
