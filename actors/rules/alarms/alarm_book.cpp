@@ -33,11 +33,10 @@ void alarm_book::put(alarm_report report, const moment& now, std::vector<alarm_r
 
 std::vector<alarm_report> alarm_book::take(alarm_report report, const moment& now) {
   std::vector<alarm_report> told;
-  const auto* kind = find_alarm_kind(report.name);
-  const bool event = kind && kind->how == alarm_kind::lasts::event && report.raised;
+  const bool is_restart = report.raised && report.name.ends_with("-restarted");
   const auto subject = report.subject;
   put(std::move(report), now, told);
-  if (!event || told.empty())
+  if (!is_restart || told.empty())
     return told;
   if (const auto times = restarts_.restarted(subject, now.steady); times > 0)
     put({"restarts-often", subject, alarm_level::warning,

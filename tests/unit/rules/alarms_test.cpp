@@ -108,6 +108,15 @@ TEST_CASE("a part that is started again and again is an alarm of its own", "[ala
   CHECK_FALSE(book.next_tick());
 }
 
+TEST_CASE("other events do not count as restarts", "[alarms]") {
+  alarm_book book{{.restarts_within = 60s, .restarts_alarm = 2}};
+  for (const auto when : {0s, 10s, 20s, 30s}) {
+    (void)book.take(report("link-refused", "node.actor-listen"), at(when));
+    (void)book.take(report("link-refused", "node.actor-listen", false), at(when));
+  }
+  CHECK(book.raised().empty());
+}
+
 TEST_CASE("every alarm of the table has its own name, and says what to do", "[alarms]") {
   for (const auto& each : alarm_kinds()) {
     INFO(each.name);
