@@ -198,6 +198,21 @@ def a_single_node_waits_for_a_kafka_group(cluster: Cluster) -> None:
     must("the second partition has kept its messages", len(read_partition(cluster.kafka, "single", 1)) == COUNT)
 
 
+def a_kafka_group_without_a_commit_is_awaited_until_it_expires(cluster: Cluster) -> None:
+    """Its coordinator adds no partitions to it."""
+    place = create(cluster, "uncommitted")["uncommitted"]
+    stop(cluster, "3", "uncommitted", place["3"])
+    with Member(cluster.kafka, "late", "uncommitted") as member:
+        until("the member has the two other partitions", lambda: len(member.partitions()) == 2)
+    cluster.start("3")
+    wanted = publish(cluster, "uncommitted", "after", place["3"])
+    must("the other group gets everything", wanted == drain(cluster, "uncommitted", "--group", "other"))
+    until("the wait outlasts that for other Kafka groups", lambda: "groups-missing" in cluster.nodes["3"].log.read_text())
+    with Member(cluster.kafka, "late", "uncommitted") as member:
+        until("the next member gets the messages", lambda: len(member.poll().read) == COUNT)
+    cluster.call("topic", "delete", "uncommitted", "--yes", "--permanent")
+
+
 def a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full(cluster: Cluster) -> None:
     place = create(cluster, "waiting")["waiting"]
     cluster.stop("1", "2", "3")
@@ -245,9 +260,10 @@ def main() -> None:
     with work_folder() as work:
         run(Cluster(binaries, work, 1, zookeeper=False), a_single_node_waits_for_a_kafka_group)
     with work_folder() as work:
-        cluster = Cluster(binaries, work, 3, "--node.broadcast-grace=50ms", "--storage.disk-free-min=1GiB")
+        cluster = Cluster(binaries, work, 3, "--node.broadcast-grace=200ms", "--storage.disk-free-min=1GiB")
         cluster.preload_faults()
-        run(cluster, a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full)
+        run(cluster, a_kafka_group_without_a_commit_is_awaited_until_it_expires,
+            a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full)
 
 
 if __name__ == "__main__":

@@ -144,7 +144,8 @@ void sibling_groups::take(const inherited_group& group) {
   const bool is_kafka = group.policy.kind == group_kind::offsets;
   if (context_.groups().has_group(group.name) || (is_kafka && !may_be_late_))
     return;
-  if (is_kafka) {
+  const bool expires = group.policy.expires > milliseconds{0};
+  if (is_kafka && !expires) {
     awaits_kafka_since_ = awaits_kafka_since_.value_or(steady());
     if (*awaits_kafka_since_ + kafka_wait_max * grace() <= steady())
       return;
@@ -153,7 +154,7 @@ void sibling_groups::take(const inherited_group& group) {
   obstacle_ = "it lacks the group \"" + group.name + "\"";
   may_be_late_ = true;
   const auto removed = removed_.find(group.name);
-  if (!is_kafka && group.policy.expires == milliseconds{0} &&
+  if (!is_kafka && !expires &&
       (removed == removed_.end() || removed->second + removal_duration_max <= steady()))
     groups_.inherit(group.name, group.policy);
 }
