@@ -360,17 +360,21 @@ void topic_table::copies_ended(topic& t) {
     return;
   const auto remove_record = [this, name = t.name, id = t.record.id, count = t.partitions.size()] {
     for (std::uint32_t number = 0; number < count; ++number)
-      overwrite(partition_key({id, number}), {}, [] {});
-    overwrite(topic_key(name), {}, [this, name] { gone(name); });
+      overwrite(id, partition_key({id, number}), {}, [] {});
+    overwrite(id, topic_key(name), {}, [this, id] {
+      if (const auto* const left = find(id)) // else the news was faster, and the name may be reused
+        gone(left->name);
+    });
   };
   if (all_.scope.is_clustered())
-    overwrite(deleted_key(t.record.id), t.name, remove_record);
+    overwrite(t.record.id, deleted_key(t.record.id), t.name, remove_record);
   else
     remove_record();
 }
 
-/// Writes over whatever version is there. An empty value removes the record.
-void topic_table::overwrite(const std::string& key, const std::string& value,
+/// Writes over whatever version is there, except another topic's. An empty value removes the
+/// record.
+void topic_table::overwrite(topic_id id, const std::string& key, const std::string& value,
                             std::function<void()> then) {
   const auto written = [this, key, then](const result<versioned_record>& after) {
     if (after)
@@ -380,8 +384,12 @@ void topic_table::overwrite(const std::string& key, const std::string& value,
     raise_alarm(*all_.scope.self, {"coordinator-damaged", key, alarm_level::warning,
                                    "a record could not be written: " + after.error().detail, true});
   };
-  all_.scope.get(key, [this, key, value, written](const result<versioned_record>& before) {
-    if (!before || (before->version == 0 && value.empty()))
+  all_.scope.get(key, [this, id, key, value, written](const result<versioned_record>& before) {
+    const auto is_reused = [&] {
+      const auto record = parse_topic_record(before->value);
+      return key.starts_with(topic_prefix) && record && record->id != id;
+    };
+    if (!before || (before->version == 0 && value.empty()) || is_reused())
       written(before);
     else
       all_.scope.put(key, before->version, value, written);

@@ -100,7 +100,8 @@ private:
   void gone(const std::string& name);
   void end_copies(topic& t);
   void copies_ended(topic& t);
-  void overwrite(const std::string& key, const std::string& value, std::function<void()> then);
+  void overwrite(topic_id id, const std::string& key, const std::string& value,
+                 std::function<void()> then);
 
   partition_supervisor_state& all_;
   map topics_;

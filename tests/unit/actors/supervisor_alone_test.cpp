@@ -55,6 +55,21 @@ struct topic_creator : dummy {
   bool has_succeeded = false;
 };
 
+/// A session. `resolve` makes it look the topic up.
+struct topic_resolver : dummy {
+  explicit topic_resolver(stage& on) {
+    spawn<caf::reacts_to<atom::resolve, caf::actor>>(on.system, [this](auto self) {
+      return std::tuple{[this, self](atom::resolve, const caf::actor& supervisor) {
+        self->request(caf::actor_cast<partition_supervisor_actor>(supervisor), caf::infinite,
+                      atom::resolve_v, std::string{"returns"})
+            .then([this](const topic_ptr& topic) { found = topic->id; }, [](const caf::error&) {});
+      }};
+    });
+  }
+
+  topic_id found;
+};
+
 /// The node's replica is in sync, and has followed the other node's leader for a minute.
 struct supervisor_stage : stage {
   supervisor_stage() {
@@ -159,6 +174,38 @@ TEST_CASE("a topic's creation is answered if its leader is announced before its 
   CHECK_FALSE(creator.has_succeeded);
   s.release(s.coordinator);
   CHECK(creator.has_succeeded);
+}
+
+TEST_CASE("the end of a deleted topic leaves a new topic of its name alone") {
+  supervisor_stage s;
+  const auto key = topic_key("returns");
+  const auto tell = [&](const versioned_record& record) {
+    s.send(s.supervisor, atom::changed_v, std::string{topic_prefix}, versioned_list{{key, record}});
+  };
+  const versioned_record deleted{
+      1, to_text(topic_record{.id = topic_id{177}, .partitions = 1, .deleted = true})};
+  const partition_id reused{topic_id{178}, 0};
+  const versioned_record created{1, to_text(topic_record{.id = reused.topic, .partitions = 1})};
+  s.coordinator.holds = true;
+
+  SECTION("another node has removed the record, and created the new topic") {
+    tell(deleted);
+    s.coordinator.records[key] = created;
+    s.release(s.coordinator);
+    CHECK(s.coordinator.get(key).value == created.value);
+  }
+  SECTION("the news of the removal comes before the answer to it") {
+    s.coordinator.records[key] = deleted;
+    tell(deleted);
+    s.send(s.coordinator.handle, atom::flush_v); // the deletion's evidence; the removal is held
+    REQUIRE(s.coordinator.proposed == words{"returns", ""});
+    tell({});
+    tell(created);
+    s.release(s.coordinator);
+    auto& resolver = s.add<topic_resolver>();
+    s.send(resolver.handle, atom::resolve_v, caf::actor_cast<caf::actor>(s.supervisor));
+    CHECK(resolver.found == reused.topic);
+  }
 }
 
 } // namespace waybill::test::alone
