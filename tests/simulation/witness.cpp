@@ -439,7 +439,7 @@ void witness::delivers(epoch leading, const group_policy& policy, const std::str
              g.started.contains({what.offset, leading, what.attempt}),
          "a redelivery goes out before the log tells of it");
   if (!is_deposed)
-    g.out[what.offset] = {scene_.time.now(), g.deliveries};
+    g.out[what.offset] = {scene_.time.now(), g.deliveries, leading};
   auto& seen = g.seen[what.offset];
   if (seen.leading != leading || seen.attempt != what.attempt)
     seen = {what.consumer, leading, what.attempt, 0};

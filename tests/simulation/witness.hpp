@@ -130,6 +130,7 @@ private:
     struct handed_out {
       milliseconds at{};
       std::size_t before = 0; ///< how many deliveries the group had had
+      epoch leading{};
     };
     std::map<message_offset, handed_out> out; ///< delivered then, and not settled
     std::size_t deliveries = 0;

@@ -25,10 +25,9 @@ void witness::flags(epoch leading, log_index applied, const std::string& group,
 /// A burial that a full disk has postponed was decided before.
 void witness::check_dropped(const group& g, message_offset offset, epoch written) const {
   constexpr milliseconds lease_min{100};
-  const auto seen = g.seen.find(offset);
   const auto out = g.out.find(offset);
-  demand(scene_.was_disk_full || seen == g.seen.end() || out == g.out.end() ||
-             seen->second.leading >= written || scene_.time.now() >= out->second.at + lease_min,
+  demand(scene_.was_disk_full || out == g.out.end() || out->second.leading >= written ||
+             scene_.time.now() >= out->second.at + lease_min,
          "a new leader drops a message that a consumer may still hold");
 }
 
