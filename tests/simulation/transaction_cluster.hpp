@@ -22,6 +22,7 @@ struct transaction_plan {
   std::uint64_t late_steps_max = 50;
   std::uint64_t attempts_max = 16;
   bool is_ordered = false;
+  milliseconds broadcast_grace{};
 };
 
 /// What outlives a partition's leaders.

@@ -21,6 +21,7 @@ leader_terms terms_for(const transaction_cluster& cluster, const simulated_parti
           .version = 1,
           .committed = {},
           .is_clustered = true,
+          .broadcast_grace = cluster.plan.broadcast_grace,
           .restored = cluster.restored,
           .writes_markers = cluster.writes_markers,
           .layout = of.layout};

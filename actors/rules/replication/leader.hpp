@@ -80,6 +80,7 @@ public:
     is_gathering_ = false;
     write();
   }
+  [[nodiscard]] bool is_coordinator_up() const { return coordinator_.is_up(); }
   /// Makes sure of a tick at that time of the steady clock.
   void wake_at(milliseconds when);
   /// The last step of each turn: a checkpoint if one is due, or the end of a leader that stops.

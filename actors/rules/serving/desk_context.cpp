@@ -34,6 +34,14 @@ discard_terms desk_context::discarding(discard_cause cause, const discard_option
   return terms;
 }
 
+/// The entry that begins keeping may not be committed yet.
+retention_record desk_context::dropping(message_offset end, const discard_terms& terms) const {
+  const bool is_keeping = groups().kept_from().has_value();
+  if (!is_keeping && !may_lack_groups_ && retention_.keep == milliseconds{0})
+    return {end, std::nullopt, terms};
+  return {end, end, terms, !is_keeping && has_version_0_3()};
+}
+
 std::optional<failure> desk_context::no_disk_space() const {
   if (node_.is_disk_full())
     return failure{ec::disk_full, "the node's disk is nearly full (storage.disk-free-min): free "

@@ -37,6 +37,11 @@ public:
   }
   /// For a record that discards now. Without a cause while some node may not know the trash.
   [[nodiscard]] discard_terms discarding(discard_cause cause, const discard_options& options) const;
+  /// For a request that drops the messages below `end`. It never ends the keeping of settled ones.
+  [[nodiscard]] retention_record dropping(message_offset end, const discard_terms& terms) const;
+  /// As `sibling_groups::must_keep`, at the latest turn.
+  [[nodiscard]] bool may_lack_groups() const noexcept { return may_lack_groups_; }
+  void note_may_lack_groups(bool so) noexcept { may_lack_groups_ = so; }
   /// As `growth_state::count`, with the splits that are not committed yet.
   [[nodiscard]] std::uint32_t appended_count() const {
     return std::max(split_count_, leader_.state().growth().count());
@@ -93,6 +98,7 @@ private:
   std::function<void()> turn_;
   retention_settings retention_;
   std::uint32_t split_count_ = 0;
+  bool may_lack_groups_ = false;
   std::optional<bool> is_compacted_; ///< none: as when the term began
   std::vector<partition_observer*> observers_;
 };

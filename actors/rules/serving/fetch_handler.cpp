@@ -251,7 +251,9 @@ void fetch_handler::discard(message_offset before, const discard_options& option
     return answer(*why);
   if (lead.log().uncommitted() >= context_.bounds().partitions.waiting_max)
     return answer(context_.too_many_waiting());
-  retention_record record{before == up_to_high_watermark ? high_watermark() : before, {}};
+  const auto record =
+      context_.dropping(before == up_to_high_watermark ? high_watermark() : before,
+                        context_.discarding(discard_cause::delete_records, options));
   if (record.dropped_below > decided_end())
     return answer(failure{ec::bad_argument, "the records of " + lead.subject() +
                                                 " can be deleted only up to offset " +
@@ -259,11 +261,6 @@ void fetch_handler::discard(message_offset before, const discard_options& option
   if (record.dropped_below > context_.groups().transactions().retention_end())
     return answer(failure{ec::overloaded, "a transaction holds some of these records of " +
                                               lead.subject() + ": try again when it has ended"});
-  if (context_.retention().keep > milliseconds{0})
-    record.kept_from = record.dropped_below;
-  record.discard = context_.discarding(discard_cause::delete_records, options);
-  record.keeps_unread =
-      record.kept_from && !context_.groups().kept_from() && context_.has_version_0_3();
   if (const auto loaded = context_.lead().rollbacks().load_before(record.dropped_below); !loaded)
     return answer(loaded.error());
   context_.append(entry_kind::retention, record, [this, answer](const result<applied_entry>& done) {

@@ -116,8 +116,7 @@ void group_desk::purge_unclaimed(const purging_ptr& work) {
     return work->answer(work->result);
   if (const auto loaded = context_.lead().rollbacks().load_before(end); !loaded)
     return work->answer(loaded.error());
-  context_.append(entry_kind::retention,
-                  retention_record{end, context_.groups().kept_from(), work->terms},
+  context_.append(entry_kind::retention, context_.dropping(end, work->terms),
                   [work](const result<applied_entry>& outcome) {
                     if (outcome)
                       work->answer(work->result);

@@ -43,10 +43,17 @@ void retention_watch::look(bool may_lack_groups) {
     return;
   if (!std::exchange(has_led_, true))
     was_keeping_ = settings().is_in_doubt && context_.groups().kept_from();
-  if (std::exchange(may_lack_groups_, may_lack_groups) != may_lack_groups)
+  if (may_lack_groups != context_.may_lack_groups()) {
+    context_.note_may_lack_groups(may_lack_groups);
     looked_at_.reset();
+    // Settlements do not wait for the uncommitted entry, and that may end the keeping.
+    if (may_lack_groups && is_dropping_)
+      context_.append(entry_kind::retention, retention_record{.dropped_below = {},
+                                                              .kept_from = message_offset{},
+                                                              .keeps_unread = true});
+  }
   // With retention off, one more entry must say that settled messages are kept no longer.
-  if (!is_dropping_ && (may_lack_groups_ || !settings().is_off() || context_.groups().kept_from()))
+  if (!is_dropping_ && (may_lack_groups || !settings().is_off() || context_.groups().kept_from()))
     look_at_retention();
   if (!is_letting_go_)
     let_go_of_skipped();
@@ -58,7 +65,7 @@ retention_settings retention_watch::in_effect() const {
       published_limit(context_.groups().compaction(), context_.lead().state().keeper(), all.bytes);
   if (all.is_in_doubt)
     all = {.keep = all.keep.count() > 0 || was_keeping_ ? keep_in_doubt : milliseconds{0}};
-  if (may_lack_groups_)
+  if (context_.may_lack_groups())
     all.keep = keep_in_doubt;
   return all;
 }

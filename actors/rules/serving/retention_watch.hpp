@@ -27,7 +27,7 @@ private:
   desk_context& context_;
   std::optional<milliseconds> looked_at_; ///< under these settings
   bool was_keeping_ = false; ///< the log was, when this leader began with settings in doubt
-  bool has_led_ = false, may_lack_groups_ = false;
+  bool has_led_ = false;
   bool is_dropping_ = false, is_letting_go_ = false; ///< an entry for it is not committed yet
 };
 

@@ -79,6 +79,8 @@ void sibling_groups::look_for_groups() {
     look_at_links();
   if (is_complete_)
     return;
+  if (!lead.is_coordinator_up() || context_.retention().is_in_doubt)
+    awaits_kafka_since_.reset(); // Kafka's coordinator does nothing without its records
   if (!keeps_since_ && may_be_late_ && grace() > milliseconds{0} && context_.has_version_0_3() &&
       (context_.groups().kept_from() || first_unread(context_.groups()) < lead.log().next_offset()))
     keeps_since_ = steady();
