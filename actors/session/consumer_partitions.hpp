@@ -53,16 +53,25 @@ struct consumer_partitions {
   std::size_t fruitless_rounds = 0; ///< rebalancing rounds since the last delivery
   bool is_paused = false;           ///< no leader has credit
   std::uint32_t takes_from = 0;     ///< partitions that takes have asked
-  bool is_creator = false;          ///< this session has created the group in some partition
-  std::set<std::uint32_t> created;  ///< those partitions, if the client is to be told
+  std::set<std::uint32_t> created;  ///< where it has created the group, if the client is to be told
   milliseconds opening_since{};
+  milliseconds group_age{};                 ///< at least, by what the leaders have said
   std::optional<broadcast_start> broadcast; ///< none: it is no broadcast
 
   [[nodiscard]] const subscribe_call& what() const { return args.subscription; }
   [[nodiscard]] milliseconds patience() const { return args.node->bounds.storage.request_timeout; }
-  /// A silent leader knows by then that it is unreachable, and keeps messages for a new group.
+  /// A leader that fell silent before the group's creation knows by then that it is unreachable,
+  /// and keeps messages for the group.
   [[nodiscard]] milliseconds silence_noticed_at() const {
-    return opening_since + args.node->cluster.session_timeout / 2 + leader_wait;
+    if (!args.node->has_version(cluster_version_0_3))
+      return opening_since + leader_wait; // it would keep none
+    const auto link_timeout = args.node->cluster.session_timeout / 2;
+    return opening_since + link_timeout - std::min(group_age, link_timeout) + leader_wait;
+  }
+  /// A link has ended, and the node at its other end may notice that a little later.
+  void await_notice_of_loss() {
+    if (opening)
+      opens_by = std::min(now_of(*self).steady + leader_wait, silence_noticed_at());
   }
 
   /// Settled or lost: either way this consumer no longer holds the messages.

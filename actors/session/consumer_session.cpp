@@ -98,7 +98,7 @@ struct consumer_session_state : consumer_partitions {
       broadcast->prepare(number, request, now_of(*self).steady);
     const auto receiver = caf::actor_cast<receiver_actor>(self);
     const auto on_joined = [this, number, leader](const join_result& told) {
-      is_creator = is_creator || told.created;
+      group_age = std::max(group_age, told.age);
       const bool is_reported = told.created && what().settings.any();
       if (is_reported && opening)
         created.insert(number);
@@ -153,7 +153,7 @@ struct consumer_session_state : consumer_partitions {
       if (now - opening_since >= group_creation_timeout)
         return refuse(not_created(what(), static_cast<std::uint32_t>(awaited - places.begin())));
       opens_by = now + look_up_again;
-    } else if (is_creator && awaited != places.end() && now < silence_noticed_at()) {
+    } else if (joined_count > 0 && awaited != places.end() && now < silence_noticed_at()) {
       opens_by = silence_noticed_at();
     } else if (joined_count == 0) {
       refuse(last_refusal.value_or(
@@ -190,6 +190,8 @@ struct consumer_session_state : consumer_partitions {
         why.code == ec::bad_argument || (opening && !is_of_one_partition(why)))
       return give_up(why);
     last_refusal = why;
+    if (why.code == ec::timed_out)
+      await_notice_of_loss();
     lost(number);
   }
 
@@ -333,6 +335,7 @@ struct consumer_session_state : consumer_partitions {
     if (const auto found = numbers.find(down.source); found != numbers.end()) {
       look_up_pause = look_up_again; // the next leader begins soon
       looks_at.reset();
+      await_notice_of_loss();
       lost(found->second);
     }
   }

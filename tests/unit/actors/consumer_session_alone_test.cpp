@@ -24,7 +24,7 @@ struct delivering_leader : dummy {
           [this, self](atom::subscribe, const receiver_actor& who, const join_request& request) {
             enter(who, request);
             return answer<join_result>(self, [this] {
-              return join_result{milliseconds{30'000}, creates};
+              return join_result{milliseconds{30'000}, age == milliseconds{0}, age};
             });
           },
           [this, self](atom::credit, consumer_id, std::uint32_t messages, std::uint64_t bytes) {
@@ -56,7 +56,7 @@ struct delivering_leader : dummy {
 
   receiver_actor session;
   std::vector<join_request> joins;
-  bool creates = false; ///< the group
+  milliseconds age = std::chrono::hours{1}; ///< of the group; 0: the subscription creates it
   int leavings = 0, takes = 0;
   credit_share credit;                 ///< as last told
   std::optional<message_offset> ready; ///< what every take finds
@@ -204,13 +204,29 @@ TEST_CASE("a subscription waits a second for a silent leader, and its deliveries
   CHECK(s.port->delivered == numbers{1});
 }
 
-TEST_CASE("a subscription that creates its group waits until a silent leader's link times out") {
+TEST_CASE("a subscription to a new group waits until a silent leader's link times out") {
   consumer_stage s;
   s.directory.leaders = {&s.first, &s.second};
-  s.first.creates = s.second.holds = true;
+  s.first.age = milliseconds{GENERATE(0, 300)};
+  s.second.holds = true;
   s.subscribe();
   s.pass(std::chrono::seconds{1});
-  s.pass(s.node->cluster.session_timeout / 2 - instant);
+  s.pass(s.node->cluster.session_timeout / 2 - s.first.age - instant);
+  CHECK(s.port->answered.empty());
+  s.pass(instant);
+  CHECK(s.port->answer_of<subscription_info>(0).partitions == 2);
+}
+
+TEST_CASE("a subscription to a new group gives a lost leader's node a second to notice the loss") {
+  consumer_stage s;
+  s.directory.leaders = {&s.first, &s.second};
+  s.first.age = {};
+  s.second.holds = true;
+  s.subscribe();
+  s.pass(milliseconds{900});
+  s.directory.leaders = {&s.first, nullptr};
+  s.end(s.second);
+  s.pass(std::chrono::seconds{1} - instant);
   CHECK(s.port->answered.empty());
   s.pass(instant);
   CHECK(s.port->answer_of<subscription_info>(0).partitions == 2);
