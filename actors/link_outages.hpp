@@ -21,8 +21,8 @@ public:
       ended_ = now;
     counts_from_ = milliseconds::max();
   }
-  /// The link to the same process is back. However short the outage was, requests were lost.
-  void note_reconnect(milliseconds now) { ended_ = now; }
+  /// There was one until now, whatever `set` was told.
+  void note_outage(milliseconds now) { ended_ = now; }
   /// A process that was paused serves clients again before it notices that its links have ended.
   void note_running(milliseconds now, milliseconds next_report_by) {
     if (paused_from_.load() <= now)

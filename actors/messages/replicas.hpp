@@ -107,6 +107,9 @@ using figures_source_actor = caf::typed_actor<
 using peer_actor = figures_source_actor::extend<
     // From another node's partition supervisor: what it leads, or leads no longer.
     caf::reacts_to<atom::leads, std::string, std::vector<led_partition>>,
+    // From a link supervisor, repeatedly: that node and process run without a session with the
+    // coordinator.
+    caf::reacts_to<atom::peer, std::string, std::uint64_t>,
     // From a leader: this node has a replica, which is to follow it. Answers once the epoch is
     // promised.
     caf::replies_to<atom::follow, follow_request>::with<following>,

@@ -15,6 +15,8 @@ namespace waybill {
 namespace {
 
 constexpr milliseconds look_interval{100}; ///< for siblings that were started again
+/// A node without a session is reported so long after its link was lost, unless it has ended.
+constexpr milliseconds unlisted_report_duration{500};
 
 } // namespace
 
@@ -32,6 +34,7 @@ struct link_supervisor_state {
     node_link_actor link;
     peer_news news;         ///< the last
     bool is_listed = false; ///< it has a session with the coordinator
+    milliseconds reported_until{};
   };
 
   link_supervisor_actor::stateful_pointer<link_supervisor_state> self;
@@ -98,6 +101,8 @@ struct link_supervisor_state {
     end_removed_links();
     const auto now =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
+    if (now && args.node->has_version(cluster_version_0_3))
+      report_unlisted(now, time);
     if (!now || now.address() == partitions)
       return;
     const bool is_first = !partitions;
@@ -111,6 +116,22 @@ struct link_supervisor_state {
       if (const auto link = caf::actor_cast<caf::strong_actor_ptr>(guest))
         self->send(caf::actor_cast<node_link_actor>(link), atom::hello_v,
                    greeting_of(*args.node, *self));
+  }
+
+  /// Their consumers still create groups, and a node without a link to them cannot know that.
+  void report_unlisted(const partition_supervisor_actor& own, milliseconds now) {
+    for (auto& [peer, each] : others) {
+      if (each.is_listed || each.news.now == peer_state::gone)
+        continue;
+      if (each.news.now == peer_state::up)
+        each.reported_until = now + unlisted_report_duration;
+      if (each.reported_until <= now)
+        continue;
+      self->send(own, atom::peer_v, peer, each.news.process.value);
+      for (const auto& [receiver, link] : others)
+        if (receiver != peer && link.news.partitions)
+          self->send(link.news.partitions, atom::peer_v, peer, each.news.process.value);
+    }
   }
 
   void announce() {

@@ -221,6 +221,9 @@ auto messages_of_peers(supervisor& all) {
       [&all](atom::leads, text from, const std::vector<led_partition>& partitions) {
         all.leaders.hear(from, partitions);
       },
+      [&all](atom::peer, text unlisted, std::uint64_t process) {
+        all.peers.hear_of_unlisted(unlisted, process_id{process});
+      },
       [&all](atom::follow, const follow_request& call) { return follow_here(all, call); },
       [&all](atom::claim, partition_id id, epoch in) { return claim_here(all, id, in); },
       [&all](atom::log_end, partition_id id) { return end_of_log(all, id); },

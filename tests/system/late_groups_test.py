@@ -5,10 +5,12 @@ consumers have left. It needs root, for network namespaces.
 Example: tests/system/late_groups_test.py --bin build/release/apps
 """
 import contextlib
+import json
 import os
 import subprocess
 import sys
 import time
+import urllib.request
 from collections.abc import Callable
 from pathlib import Path
 
@@ -23,6 +25,7 @@ from support.programs import parse_bin  # noqa: E402
 from support.zookeeper import ZOOKEEPER  # noqa: E402
 
 GRACE = 2  # seconds
+SESSION_EXPIRY = 6  # seconds: coordinator.session-timeout, and a tick of ZooKeeper
 COUNT = 30
 SHORT_DISK = 1900 << 20  # bytes, between storage.disk-free-min and twice that
 INSTANCE = ("--group", "cache", "--broadcast", "--instance", "a")
@@ -183,6 +186,36 @@ def a_leader_that_was_unreachable_gets_the_group(cluster: Cluster) -> None:
         must(f"the group gets what the other has settled during a {topic} outage", not missing, missing)
 
 
+def a_node_without_zookeeper_creates_a_group(cluster: Cluster) -> None:
+    """It reaches only the leader on node 2, and node 3 has seen only its earlier process, and that one's end."""
+    cluster.stop("1")
+    cluster.call("topic", "create", "unlisted", "--partitions", "2", "--replicas", "1", "--allow-single-replica")
+    cluster.call("group", "set", "unlisted", "other")
+    place = {cluster.partitions()["unlisted", each]["leader"]: each for each in range(2)}
+    must("nodes 2 and 3 have one partition each", set(place) == {"2", "3"}, place)
+    cluster.network.cut("1", ["3"], ["in", "out"])
+    cluster.start("1")
+    first, third = (cluster.nodes[each].waybill for each in "13")
+    publish(cluster, "unlisted", "first", place["2"], node="2")
+    until("node 1 reaches that leader",
+          lambda: "first" in first.try_call("browse", "unlisted", "--partition", str(place["2"]))[1])
+    cluster.network.cut("1", [ZOOKEEPER], ["in", "out"])
+    time.sleep(SESSION_EXPIRY)
+    wanted = publish(cluster, "unlisted", "before", place["3"], node="3")
+    time.sleep(4 * GRACE)  # a leader that takes the expiry for the outage's end asks for groups, and stops keeping
+    # Over HTTP, since a native client would move to node 2.
+    take = f"http://{cluster.addresses('http')['1']}/v1/topics/unlisted/groups/late/take?wait=20s"
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(take, b"", timeout=60) as response:
+        must("the new group gets a message", json.load(response)["messages"])
+    wanted |= publish(cluster, "unlisted", "during", place["3"], node="3")
+    third.call("consume", "unlisted", "--group", "other", "--max", str(3 * COUNT))
+    cluster.heal("1")
+    until("every partition has the group", lambda: cluster.try_call("group", "list", "unlisted")[0] == 0
+          and partitions_of(cluster, "unlisted", "late") == 2)
+    missing = wanted - drain(cluster, "unlisted", "--group", "late")
+    must("the group gets what the other has settled meanwhile", not missing, missing)
+
+
 def a_single_node_waits_for_a_kafka_group(cluster: Cluster) -> None:
     """To the second partition, the group looks like one whose coordinator is late."""
     cluster.call("topic", "create", "single", "--partitions", "2")
@@ -256,7 +289,7 @@ def main() -> None:
             a_deleted_group_stays_deleted_and_settled_messages_go)
     with work_folder() as work, contextlib.closing(Namespaces([*"123", ZOOKEEPER])) as network:
         run(Cluster(binaries, work, 3, "--net.allow-insecure=true", network=network),
-            a_leader_that_was_unreachable_gets_the_group)
+            a_leader_that_was_unreachable_gets_the_group, a_node_without_zookeeper_creates_a_group)
     with work_folder() as work:
         run(Cluster(binaries, work, 1, zookeeper=False), a_single_node_waits_for_a_kafka_group)
     with work_folder() as work:

@@ -15,10 +15,15 @@ peer_table::peer_table(const supervisor_scope& scope)
 void peer_table::hear(const peer_news& news) {
   if (news.now == peer_state::up && !view_.is_up(news.node) &&
       view_.process_of(news.node) == news.process)
-    scope_.node->outages.note_reconnect(scope_.now().steady);
+    scope_.node->outages.note_outage(scope_.now().steady); // however short, it has lost requests
   news_.insert_or_assign(news.node, news);
   view_.hear({news.node, news.process, news.now}, scope_.now().steady);
   update_board();
+}
+
+void peer_table::hear_of_unlisted(const std::string& node, process_id process) const {
+  if (is_unreached(node, process))
+    scope_.node->outages.note_outage(scope_.now().steady);
 }
 
 std::vector<std::string> peer_table::take(const versioned_list& records) {
@@ -42,16 +47,15 @@ void peer_table::take_states(const versioned_list& records) {
   update_board();
 }
 
-bool peer_table::has_unreached_node() const {
-  return std::ranges::any_of(listed_, [this](const auto& each) {
-    const auto& [node, record] = each;
-    return node != scope_.node->node && !view_.is_up(node) &&
-           !(view_.is_gone(node) && view_.process_of(node) == record.process);
-  });
+bool peer_table::is_unreached(const std::string& node, process_id process) const {
+  return node != scope_.node->node && !view_.is_up(node) &&
+         !(view_.is_gone(node) && view_.process_of(node) == process);
 }
 
 void peer_table::update_board() {
-  scope_.node->outages.set(has_unreached_node(), scope_.now().steady);
+  const bool has_unreached_node = std::ranges::any_of(
+      listed_, [this](const auto& each) { return is_unreached(each.first, each.second.process); });
+  scope_.node->outages.set(has_unreached_node, scope_.now().steady);
   auto racks = *scope_.node->racks.load();
   for (const auto& [node, record] : listed_)
     racks.insert_or_assign(node, record.rack);

@@ -18,6 +18,8 @@ public:
   explicit peer_table(const supervisor_scope& scope);
 
   void hear(const peer_news& news);
+  /// The process runs, though the coordinator does not list it.
+  void hear_of_unlisted(const std::string& node, process_id process) const;
   /// @returns the nodes whose record has gone
   std::vector<std::string> take(const versioned_list& records);
   void take_states(const versioned_list& records);
@@ -49,8 +51,8 @@ public:
 private:
   /// Removed, and not running.
   [[nodiscard]] bool is_forgotten(const std::string& node) const;
-  /// One that runs, as far as is known.
-  [[nodiscard]] bool has_unreached_node() const;
+  /// There is no link to that process, and it is not known to have ended.
+  [[nodiscard]] bool is_unreached(const std::string& node, process_id process) const;
   void update_board();
 
   const supervisor_scope& scope_;

@@ -38,7 +38,7 @@ TEST_CASE("a pause of the process is an outage before anything reports it") {
 TEST_CASE("a link that is back at once has lost requests all the same") {
   link_outages outages;
   outages.set(true, 1'000ms);
-  outages.note_reconnect(1'010ms);
+  outages.note_outage(1'010ms);
   outages.set(false, 1'010ms);
   CHECK(outages.latest(9'000ms) == 1'010ms);
 }
