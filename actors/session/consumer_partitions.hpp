@@ -55,7 +55,7 @@ struct consumer_partitions {
   std::uint32_t takes_from = 0;     ///< partitions that takes have asked
   std::set<std::uint32_t> created;  ///< where it has created the group, if the client is to be told
   milliseconds opening_since{};
-  milliseconds group_age{};                 ///< at least, by what the leaders have said
+  std::optional<milliseconds> group_age;    ///< the lowest that a leader has reported
   std::optional<broadcast_start> broadcast; ///< none: it is no broadcast
 
   [[nodiscard]] const subscribe_call& what() const { return args.subscription; }
@@ -66,7 +66,8 @@ struct consumer_partitions {
     if (!args.node->has_version(cluster_version_0_3))
       return opening_since + leader_wait; // it would keep none
     const auto link_timeout = args.node->cluster.session_timeout / 2;
-    return opening_since + link_timeout - std::min(group_age, link_timeout) + leader_wait;
+    const auto elapsed = std::min(group_age.value_or(milliseconds{0}), link_timeout);
+    return opening_since + link_timeout - elapsed + leader_wait;
   }
   /// A link has ended, and the node at its other end may notice that a little later.
   void await_notice_of_loss() {

@@ -98,7 +98,7 @@ struct consumer_session_state : consumer_partitions {
       broadcast->prepare(number, request, now_of(*self).steady);
     const auto receiver = caf::actor_cast<receiver_actor>(self);
     const auto on_joined = [this, number, leader](const join_result& told) {
-      group_age = std::max(group_age, told.age);
+      group_age = std::min(group_age.value_or(told.age), told.age);
       const bool is_reported = told.created && what().settings.any();
       if (is_reported && opening)
         created.insert(number);

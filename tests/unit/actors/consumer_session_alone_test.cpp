@@ -217,6 +217,21 @@ TEST_CASE("a subscription to a new group waits until a silent leader's link time
   CHECK(s.port->answer_of<subscription_info>(0).partitions == 2);
 }
 
+TEST_CASE("a subscription waits for a silent leader if its group is new in any partition") {
+  consumer_stage s;
+  auto& silent = s.add<delivering_leader>();
+  s.directory.leaders = {&s.first, &s.second, &silent};
+  const milliseconds age{GENERATE(0, 300)};
+  (GENERATE(false, true) ? s.first : s.second).age = age;
+  silent.holds = true;
+  s.subscribe();
+  s.pass(std::chrono::seconds{1});
+  s.pass(s.node->cluster.session_timeout / 2 - age - instant);
+  CHECK(s.port->answered.empty());
+  s.pass(instant);
+  CHECK(s.port->answer_of<subscription_info>(0).partitions == 3);
+}
+
 TEST_CASE("a subscription to a new group gives a lost leader's node a second to notice the loss") {
   consumer_stage s;
   s.directory.leaders = {&s.first, &s.second};
