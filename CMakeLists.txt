@@ -1,6 +1,6 @@
 # Waybill: a target per folder, so that who may include whom is also who links with whom.
 cmake_minimum_required(VERSION 3.25)
-project(waybill VERSION 0.3.0 LANGUAGES C CXX) # C: Cap'n Proto's package probes with it
+project(waybill VERSION 0.4.0 LANGUAGES C CXX) # C: Cap'n Proto's package probes with it
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts ${PROJECT_SOURCE_DIR}/packaging/modules)
 set(CMAKE_CXX_STANDARD 20)

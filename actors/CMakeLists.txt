@@ -125,7 +125,7 @@ add_library(waybill_actors STATIC
   partition/supervising/topic_renames.cpp partition/supervising/topic_trash.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
-  node/version_keeper.cpp node/backup_service.cpp
+  node/data_migration.cpp node/version_keeper.cpp node/backup_service.cpp
   partition/leading/drop_counter.cpp partition/leading/transaction_alarms.cpp
   session/user_id_check.cpp session/producer_checks.cpp
   session/kafka_intake.cpp partition_loads.cpp

@@ -5,7 +5,7 @@
 #include "actors/figures/figures_board.hpp"
 #include "actors/peer_board.hpp"
 #include "actors/turn_time.hpp"
-#include "storage/model/older_peers.hpp"
+#include "storage/model/peer_failure.hpp"
 
 namespace waybill {
 
@@ -38,12 +38,8 @@ void tell_event(caf::local_actor& self, alarm_report report) {
   raise_alarm(self, {std::move(report.name), std::move(report.subject), report.level, {}, false});
 }
 
+/// Defaults are stated too: without them, 0.3.0 would infer the effect from the sentence.
 caf::error to_error(const failure& why) {
-  const auto usual = defaults_of(why.code);
-  const auto read_back = from_older_peer(why.code, why.detail); // as `to_failure` would
-  if (why.effect == usual.effect && why.remedy == usual.remedy && why.effect == read_back.effect &&
-      why.remedy == read_back.remedy)
-    return caf::make_error(why.code, why.detail);
   return caf::make_error(why.code, why.detail, static_cast<std::uint32_t>(why.effect),
                          static_cast<std::uint32_t>(why.remedy));
 }
@@ -51,8 +47,8 @@ caf::error to_error(const failure& why) {
 namespace {
 
 failure failure_in(ec code, const caf::message& context) {
-  if (context.match_elements<std::string>())
-    return from_older_peer(code, context.get_as<std::string>(0));
+  if (context.match_elements<std::string>()) // 0.3.0 may leave out the code's defaults
+    return {code, context.get_as<std::string>(0)};
   if (!context.match_elements<std::string, std::uint32_t, std::uint32_t>())
     return {code, {}};
   const auto effect = context.get_as<std::uint32_t>(1), remedy = context.get_as<std::uint32_t>(2);

@@ -102,9 +102,6 @@ struct node_context {
   std::atomic<bool> is_bootstrapping{false};
   /// Whether the node may send and store what that cluster version has introduced.
   [[nodiscard]] bool has_version(std::uint32_t version) const { return cluster_version >= version; }
-  /// Whether the features of 0.2.0 are on, for programs that were written against that release.
-  /// New code uses `has_version`.
-  [[nodiscard]] bool is_finalized() const { return has_version(cluster_version_0_2); }
 };
 using context_ptr = std::shared_ptr<node_context>;
 

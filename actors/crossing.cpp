@@ -6,7 +6,7 @@
 #include "actors/messages.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "actors/tie_members.hpp"
-#include "storage/model/older_peers.hpp"
+#include "storage/model/peer_failure.hpp"
 
 #include <memory>
 #include <optional>
@@ -176,17 +176,13 @@ struct member_cursor {
   }
 };
 
-template <std::size_t Count, std::size_t Version9Count = Count, std::size_t Version10Count = Count,
-          class Inspector, class T>
+template <std::size_t Count, std::size_t Version11Count = Count, class Inspector, class T>
 caf::error each_member(Inspector& f, T& x) {
-  static_assert(Version9Count <= Version10Count && Version10Count <= Count);
+  static_assert(Version11Count <= Count);
   member_cursor<Inspector> cursor{f, Count};
-  if constexpr (Version9Count < Count) {
-    const auto version = version_of(f);
-    if (version < cluster_version_0_3)
-      cursor.left = Version10Count;
-    if (version < cluster_version_0_2)
-      cursor.left = Version9Count;
+  if constexpr (Version11Count < Count) {
+    if (version_of(f) < cluster_version_0_4)
+      cursor.left = Version11Count;
   }
   with_members<Count>(x, [&cursor](auto&... all) { (cursor.next(all), ...); });
   return std::move(cursor.why);
@@ -200,8 +196,7 @@ caf::error each_member(Inspector& f, T& x) {
 caf::error inspect(caf::serializer& to, failure& x) {
   auto code = static_cast<std::uint8_t>(x.code), effect = static_cast<std::uint8_t>(x.effect),
        remedy = static_cast<std::uint8_t>(x.remedy);
-  if (auto why = to(code, x.detail);
-      why || x.code == ec::none || version_of(to) < cluster_version_0_3)
+  if (auto why = to(code, x.detail); why || x.code == ec::none)
     return why;
   return to(effect, remedy);
 }
@@ -211,8 +206,8 @@ caf::error inspect(caf::deserializer& from, failure& x) {
   std::string detail;
   if (auto why = from(code, detail))
     return why;
-  if (ec{code} == ec::none || version_of(from) < cluster_version_0_3) {
-    x = from_older_peer(ec{code}, std::move(detail));
+  if (ec{code} == ec::none) {
+    x = failure{ec::none, std::move(detail)};
     return caf::none;
   }
   auto why = from(effect, remedy);

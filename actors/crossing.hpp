@@ -3,8 +3,8 @@
 //
 // A struct crosses member by member, in order; the list below gives only the number of its members.
 // A wrong number does not compile, so a new member cannot be left behind. Structs only grow at
-// their end. One that has grown gets further numbers: its members in cluster version 9, and then
-// in version 10. Over a link of such a version the others are left out, and keep their defaults.
+// their end. One that has grown gets a second number: its members in cluster version 11. Over a
+// link of that version the others are left out, and keep their defaults.
 //
 // Too few bytes, or an unknown enumerator, make an incoming message an error. Memory follows the
 // bytes that are there, not a stated length. CAF 0.17.6 loses that error and hands on an empty
@@ -18,14 +18,14 @@
   /* replication, and what nodes say to each other */                                              \
   X(replica_name, 2)                                                                               \
   X(replication, 6)                                                                                \
-  X(replica_answer, 8, 7)                                                                          \
+  X(replica_answer, 8)                                                                             \
   X(epoch_begin, 4)                                                                                \
   X(follow_request, 7)                                                                             \
-  X(following, 5, 4)                                                                               \
+  X(following, 5)                                                                                  \
   X(forced_leader, 5)                                                                              \
   X(replica_end, 2)                                                                                \
   X(stray_copy, 6)                                                                                 \
-  X(stray_copies, 4, 2, 2)                                                                         \
+  X(stray_copies, 4)                                                                               \
   X(led_partition, 3)                                                                              \
   X(install_piece, 5)                                                                              \
   X(books_mark, 2)                                                                                 \
@@ -33,20 +33,20 @@
   X(replica_mark, 3)                                                                               \
   X(node_greeting, 4)                                                                              \
   /* publishing */                                                                                 \
-  X(publish_request, 13, 10, 12)                                                                   \
-  X(publish_outcome, 9, 6, 8)                                                                      \
-  X(opened_here, 4, 3, 3)                                                                          \
+  X(publish_request, 13)                                                                           \
+  X(publish_outcome, 9)                                                                            \
+  X(opened_here, 4)                                                                                \
   /* consuming */                                                                                  \
-  X(join_request, 14, 6, 10)                                                                       \
-  X(join_result, 3, 2, 2)                                                                          \
+  X(join_request, 14)                                                                              \
+  X(join_result, 3)                                                                                \
   X(entry_origin, 3)                                                                               \
   X(chunk, 6)                                                                                      \
   X(chunk::message, 5)                                                                             \
   X(taken_message, 3)                                                                              \
-  X(settle_request, 9, 7, 8)                                                                       \
-  X(settle_outcome, 4, 3, 3)                                                                       \
-  X(offset_request, 10, 5, 5)                                                                      \
-  X(group_position, 4, 3, 3)                                                                       \
+  X(settle_request, 9)                                                                             \
+  X(settle_outcome, 4)                                                                             \
+  X(offset_request, 10)                                                                            \
+  X(group_position, 4)                                                                             \
   /* transactions */                                                                               \
   X(transaction_decision, 3)                                                                       \
   X(decide_request, 2)                                                                             \
@@ -55,7 +55,7 @@
   X(undecided_request, 5)                                                                          \
   X(listed_transaction, 7)                                                                         \
   X(undecided_list, 3)                                                                             \
-  X(transaction_view, 7, 6, 6)                                                                     \
+  X(transaction_view, 7)                                                                           \
   X(transaction_id, 3)                                                                             \
   X(transaction_producer, 2)                                                                       \
   X(listed_part, 2)                                                                                \
@@ -69,18 +69,18 @@
   X(described_name, 6)                                                                             \
   X(transaction_response, 8)                                                                       \
   /* administration */                                                                             \
-  X(group_policy, 17, 7, 16)                                                                       \
-  X(group_counts, 15, 11, 14)                                                                      \
-  X(group_view, 19, 16)                                                                            \
-  X(partition_view, 16, 14, 15)                                                                    \
-  X(policy_update, 19, 7, 17)                                                                      \
+  X(group_policy, 17)                                                                              \
+  X(group_counts, 15)                                                                              \
+  X(group_view, 19)                                                                                \
+  X(partition_view, 16)                                                                            \
+  X(policy_update, 19)                                                                             \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
-  X(close_wish, 6, 4)                                                                              \
+  X(close_wish, 6)                                                                                 \
   X(close_result, 1)                                                                               \
-  X(seek_target, 6, 5, 5)                                                                          \
+  X(seek_target, 6)                                                                                \
   X(seek_result, 4)                                                                                \
-  X(purge_wish, 4, 3, 3)                                                                           \
+  X(purge_wish, 4)                                                                                 \
   X(purged_group, 4)                                                                               \
   X(purge_result, 2)                                                                               \
   X(consumer_view, 7)                                                                              \
@@ -90,18 +90,18 @@
   X(transfer_wish, 2)                                                                              \
   X(letter_transfer, 2)                                                                            \
   X(replica_finding, 4)                                                                            \
-  X(verify_result, 5, 3, 4)                                                                        \
-  X(audited_group, 21, 15, 19)                                                                     \
-  X(audited_partition, 19, 13, 18)                                                                 \
+  X(verify_result, 5)                                                                              \
+  X(audited_group, 21)                                                                             \
+  X(audited_partition, 19)                                                                         \
   X(audit_answer, 4)                                                                               \
   X(standing, 3)                                                                                   \
   X(story_step, 11)                                                                                \
-  X(message_story, 17, 14)                                                                         \
+  X(message_story, 17)                                                                             \
   X(found_messages, 4)                                                                             \
-  X(browse_wish, 11, 9)                                                                            \
+  X(browse_wish, 11)                                                                               \
   X(outcome_range, 2)                                                                              \
   X(filter_error, 2)                                                                               \
-  X(browsed_messages, 12, 9)                                                                       \
+  X(browsed_messages, 12)                                                                          \
   /* growth and compaction */                                                                      \
   X(parent_request, 3)                                                                             \
   X(inherited_group, 2)                                                                            \

@@ -63,7 +63,7 @@ enum ErrorCode {
 
 enum Effect {
   # What a failed call has done. An earlier attempt at the same call may have done more.
-  unstated @0;        # the node is older than 0.3.0: docs/errors.md has each code's default
+  unstated @0;        # no node sends it; treat it as `unknown`
   unknown @1;         # it may have taken effect, in whole or in part, or may still do so
   notApplied @2;      # it has changed nothing, and never will
 }
@@ -140,7 +140,7 @@ struct Limits {
   inFlightMax @3 :UInt32;         # publish calls of one producer without an answer; further: overloaded
   rememberedBatches @4 :UInt32;   # per producer and partition: older repeats get tooOldToKnow
   connectionBytesMax @5 :UInt64;  # calls of one connection without an answer; beyond it nothing more is
-                                  # read from it, not even a ping, until some have theirs; 0: not told
+                                  # read from it, not even a ping, until some have theirs
 }
 
 interface Session {
@@ -172,22 +172,21 @@ interface Session {
   # `acceptsCompressed`: chunks may carry batches as their producers compressed them. Else the node
   # decompresses them. Credit counts the bytes of messages as they are when decompressed, either way.
   # `onRequest`: messages come only by `take`, until `setCredit` is called. `exclusive`: no other consumer of the
-  # group gets credit meanwhile; `notAllowed` for whichever of two comes later. Not both: `badArgument`. An older
-  # node passes over both.
+  # group gets credit meanwhile; `notAllowed` for whichever of two comes later. Not both: `badArgument`.
   # `streamTarget`: `receiver` in a StreamFrame; 0: the client takes no frames. A node may ignore it, and call `deliver`.
   subscribeWith @50 (topic :Text, group :Text, consumer :Text, creditMessages :UInt32,
                      creditBytes :UInt64, receiver :Receiver, acceptsCompressed :Bool,
                      onRequest :Bool, exclusive :Bool, filter :Text, broadcast :Bool, expiresMs :UInt64,
                      priority :Int32, streamTarget :UInt64 = 0)
       -> (outcome :SubscribeOutcome);
-  # As `subscribe`, from cluster version 10. Answers when the group exists in every partition that has a leader.
+  # As `subscribe`. Answers when the group exists in every partition that has a leader.
   # `filter`: a new group gets it; `badArgument` if the group has another, or none. Empty: whichever the group has.
   # `broadcast`: a new group starts behind the last message. The client names it GROUP.INSTANCE.
   # `expiresMs`: of a new group, as in `Policy`.
   # `priority`: the consumer gets messages only while no consumer of a higher priority has credit left.
 
   transact @76 (transaction :Transaction) -> (outcome :TransactOutcome);
-  # Publishes all of the batches or none, from cluster version 11. Needs the grant `publish` on each topic.
+  # Publishes all of the batches or none. Needs the grant `publish` on each topic.
   decide @51 (topic :Text, partition :UInt32, decisions :List(Decision)) -> (outcome :DecideOutcome);
   # Commits or rolls back prepared messages, 1,000 at most, and answers when that is committed. The first decision
   # about a message wins, and repeating it succeeds. This call and the next need the grant `publish`, and concern the
@@ -207,7 +206,7 @@ interface Session {
   createTopicWith @56 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32,
                        minInSync :UInt32, local :Bool, allowSingleReplica :Bool, kafka :KafkaOptions)
       -> (outcome :Done);
-  # As `createTopic`, from cluster version 10.
+  # As `createTopic`, with `KafkaOptions`.
   listTopics @3 () -> (outcome :TopicsOutcome);
   describeTopic @4 (name :Text) -> (outcome :TopicOutcome);
   deleteTopic @5 (name :Text) -> (outcome :Done);
@@ -218,9 +217,9 @@ interface Session {
   # Creates the group if it does not exist.
   configureGroup @53 (topic :Text, group :Text, policy :Policy, keepFilter :Bool, onlyIfDefault :Bool)
       -> (outcome :Done);
-  # As `setGroup`, for a policy with `filter` or a later field, from cluster version 10. A new group has them from its
+  # As `setGroup`, for a policy with `filter` or a later field. A new group has them from its
   # start. `keepFilter`: as in `subscribeWith`, an existing group with another filter is `badArgument`.
-  # `onlyIfDefault`: a group whose policy somebody has set stays as it is; a cluster below version 11 may ignore that.
+  # `onlyIfDefault`: a group whose policy somebody has set stays as it is.
   deleteGroup @8 (topic :Text, group :Text) -> (outcome :Done);
 
   listDeadLetters @9 (topic :Text, group :Text, partition :UInt32, from :UInt64, most :UInt32,
@@ -303,9 +302,9 @@ interface Session {
   # Changes what is given; every partition goes by it at its next look. `replicas`: how many each partition
   # should have, `minInSync` of the topic at the least; 0: as it is. Answers when it is recorded, and which nodes
   # are to have them: those catch up and join, or go, as after `movePartition`. `ifKeepMs`: unless 0, nothing
-  # changes if the topic has another `keepMs`; a node before 0.3.0 ignores that.
+  # changes if the topic has another `keepMs`.
   setKafkaOptions @57 (name :Text, fetchIgnoresTimes :Int8 = -1, configs :List(KafkaConfig)) -> (outcome :Done);
-  # Changes a topic's `KafkaOptions`, from cluster version 10. `fetchIgnoresTimes` negative: as it is. A config with an
+  # Changes a topic's `KafkaOptions`. `fetchIgnoresTimes` negative: as it is. A config with an
   # empty value is removed, and those that are not named stay.
   listNodes @22 () -> (outcome :NodesOutcome);
   # Of the cluster, as this node sees them.
@@ -363,7 +362,7 @@ interface Session {
   # The exchanges and queues that AMQP clients have declared, as this node knows them.
   readLog @43 (topic :Text, topicId :UInt64, partition :UInt32, after :Position) -> (outcome :LogOutcome);
   # For backups and standbys: about 2 MiB of the committed entries after that position, without those that
-  # were dropped. This call and the next three need the grant `backup`, and cluster version 10.
+  # were dropped. This call and the next three need the grant `backup`.
   readState @44 (topic :Text, topicId :UInt64, partition :UInt32, after :Position, newerThan :UInt64,
                  snapshot :UInt64, checkpointFrom :UInt64, lettersFrom :UInt64) -> (outcome :StateOutcome);
   # The newest checkpoint and its dead letters, in slices, if it is after entry `newerThan` and the log
@@ -384,14 +383,14 @@ interface Session {
   # Declares virtual hosts, policies, exchanges, queues and bindings, in that order, with the grants and the rules of AMQP's
   # own methods; at most 1,000 of each, but one policy, which replaces the one of its name. Stops at the first refusal. It may be repeated.
   declareAmqpWith @69 (definitions :AmqpDefinitions) -> (outcome :Done);
-  # The same, for `Vhost.defaultQueueType` and `Policy.converts`, which a node of 0.2.0 would ignore.
+  # The same, for `Vhost.defaultQueueType` and `Policy.converts`.
   deleteAmqp @55 (definitions :AmqpDefinitions, ifEmpty :Bool, ifUnused :Bool) -> (outcome :Done);
   # Deletes them in the opposite order, by host and name, and passes over what does not exist. A virtual host goes with all
   # that is in it; with `ifEmpty` only if it has no queue.
 
   listTrash @58 (topic :Text) -> (outcome :TrashOutcome);
   # The trash (docs/trash.md) of one topic, with deleted topics of that name, or of all (""), as far as the caller
-  # may know them. Empty below cluster version 11.
+  # may know them.
   restoreTopic @59 (topic :Text, topicId :UInt64, to :Text, dryRun :Bool) -> (outcome :RestoreOutcome);
   # Brings a deleted topic or queue back, under its name or as `to`. `topicId`: the item's `number`. `topicExists`:
   # the name is taken. `notFound`: the detail says when it left the trash, and why.
@@ -408,7 +407,7 @@ interface Session {
       -> (outcome :Done);
   setTopicWithTrash @64 (name :Text, retention :Retention, replicas :UInt32, allowSingleReplica :Bool,
                          ifKeepMs :Int64) -> (outcome :Done);
-  # As `createTopicWith` and `setTopic`, for a retention with `trashMs`, from cluster version 11.
+  # As `createTopicWith` and `setTopic`, for a retention with `trashMs`.
   deleteTopicPermanently @65 (name :Text) -> (outcome :Done);
   deleteGroupPermanently @66 (topic :Text, group :Text) -> (outcome :Done);
   purgeTopicPermanently @67 (topic :Text, partition :UInt32, group :Text, before :UInt64, dryRun :Bool)
@@ -551,11 +550,11 @@ struct OpenProducerOutcome {
       # With the same `since` as when a batch was sent, a number above `last` was never taken. With another
       # one, nobody knows.
       topicId @6 :UInt64;
-      streamTarget @7 :UInt64;    # `producer` in a StreamFrame; 0: the node takes no frames
+      streamTarget @7 :UInt64;    # `producer` in a StreamFrame
       partitioner @8 :UInt8;      # as in KafkaOptions
       pinned @9 :UInt32;          # the partition count at the name's first opening; 0: not known. A client that
                                   # repeats old input routes by it. Without `knowsGrowth` the lists end there
-      firstCount @10 :UInt32;     # the topic's first partition count; 0: the node is older than 0.3.0
+      firstCount @10 :UInt32;     # the topic's first partition count
     }
     error @2 :Error;
   }
@@ -578,7 +577,7 @@ interface Producer {
   # The answer comes when the batch is committed.
   close @1 () -> ();
   prepare @2 (partition :UInt32, number :UInt64, previous :UInt64, batch :Data, routedBy :UInt32) -> (outcome :PublishOutcome);
-  # As `publish`, and numbered in the same sequence, from cluster version 10. The batch has one item of `transactions`
+  # As `publish`, and numbered in the same sequence. The batch has one item of `transactions`
   # for each message, and no times. No message is delivered before `Session.decide` has committed it.
 }
 
@@ -716,7 +715,7 @@ struct SubscribeOutcome {
       partitions @2 :UInt32;
       topicId @4 :UInt64;
       created @5 :List(UInt32);   # of `subscribeWith`: the partitions in which it has created the group
-      streamTarget @6 :UInt64;    # `subscription` in a StreamFrame; 0: the node takes no frames
+      streamTarget @6 :UInt64;    # `subscription` in a StreamFrame
     }
     error @3 :Error;
   }
@@ -767,15 +766,13 @@ interface Subscription {
   nack @1 (partition :UInt32, offset :UInt64, delayMs :Int64, reason :Text, bury :Bool = false)
       -> (outcome :SettleOutcome);
   # The work failed: counts an attempt; delayMs < 0: as the group's policy says. `bury`: it will never work, so
-  # the message is a dead letter at once, whatever attempts are left. A node older than this parameter passes
-  # over it: the message comes again, as after any nack.
+  # the message is a dead letter at once, whatever attempts are left.
   extend @2 (partition :UInt32, ranges :List(Range), leaseMs :UInt64) -> (outcome :SettleOutcome);
   # The lease runs for so long from now on; 0: the group's lease again. As with the delay of a nack,
   # longer than `delivery.lease-max`: badArgument.
   giveBack @3 (partition :UInt32, ranges :List(Range), attempt :UInt32 = 0) -> (outcome :SettleOutcome);
   # Not worked on: deliver to somebody else, no attempt is counted. `attempt`: that of the deliveries, so that a
-  # call that crosses a redelivery does not end the new lease; 0: any. An older node ignores it, which at worst
-  # repeats a delivery.
+  # call that crosses a redelivery does not end the new lease; 0: any.
   setCredit @4 (messages :UInt32, bytes :UInt64) -> ();
   # From now on so much, as in `subscribe`. More than the node gives: an exception, and it stays as it
   # was.
@@ -1430,11 +1427,11 @@ struct NodeInfo {
   rack @3 :Text;
   started @4 :Int64;
   reachable @5 :Bool;             # from the node that answers
-  release @6 :Text;               # such as "0.2.0"; "": not known
+  release @6 :Text;               # such as "0.3.0"; "": not known
   clusterVersion @7 :UInt32;      # as far as that node knows; 0: not known
   format @8 :UInt32;              # of its data directory; 0: not known
-  clusterVersionMax @9 :UInt32;   # the highest that its release can run; 0: not known, or a node of 0.2.0 answers
-  membership @10 :Text;           # "active", "draining" or "removed"; "": a node of 0.2.0 answers
+  clusterVersionMax @9 :UInt32;   # the highest that its release can run; 0: not known
+  membership @10 :Text;           # "active", "draining" or "removed"
 }
 
 struct NodesOutcome {
@@ -1467,7 +1464,7 @@ struct AdoptOutcome {
     ok :group {
       topics @0 :List(AdoptedTopic);
       silent @1 :List(Text);      # nodes that did not say which copies they have
-      plan @3 :UInt64;            # a number for all of this; 0: an older node
+      plan @3 :UInt64;            # a number for all of this
       isOther @4 :Bool;           # than the one that was shown: nothing was done
     }
     error @2 :Error;
@@ -1605,7 +1602,7 @@ struct BrowseOutcome {
       rolledBack @10 :List(Range);
       unknown @11 :List(Range);   # prepared, and the outcome is not remembered any more
       filterErrors @12 :List(FilterError);  # ascending
-      entries @13 :List(Position);  # the entry of each chunk; empty from an older node
+      entries @13 :List(Position);  # the entry of each chunk
     }
     error @8 :Error;
   }

@@ -2,7 +2,7 @@
 #include "net/wire_codec.hpp"
 
 #include "net/wire_layout.hpp"
-#include "storage/model/older_peers.hpp"
+#include "storage/model/peer_failure.hpp"
 
 #include <algorithm>
 #include <bit>
@@ -352,9 +352,7 @@ failure read_error(Error::Reader from) {
   std::string detail{value_reader{.text_max = text_bytes_max}.cut(from.getDetail())};
   if (detail.empty())
     detail = "the node returned '" + std::string{to_string(code)} + "' without details";
-  if (from.getEffect() == Effect::UNSTATED)
-    return from_older_peer(code, std::move(detail));
-  // The schema counts both from 1.
+  // The schema counts both from 1, so `unstated` is no known number.
   return from_peer(code, std::move(detail),
                    {static_cast<std::uint32_t>(from.getEffect()) - 1,
                     static_cast<std::uint32_t>(from.getRemedy()) - 1});
@@ -401,11 +399,7 @@ received_answer read_answer(const model::call_info& call, AnyStruct::Reader resu
   const auto& how = layout_of_call(call);
   if (auto from = results; follow(from, how.error.paths.front())) {
     const auto error = pointer_at(from, how.error.paths.front().back()).getAs<Error>();
-    auto why = read_error(error);
-    // An older node does not say whether other partitions have applied the request.
-    if (error.getEffect() == Effect::UNSTATED)
-      why.effect = request_effect::unknown;
-    return {std::move(why), error.getRetry()};
+    return {read_error(error), error.getRetry()};
   }
   auto value = call.new_answer();
   const auto& path = how.answer.paths.front();

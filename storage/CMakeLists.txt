@@ -10,7 +10,7 @@ add_library(waybill_nouns STATIC
   model/compression.cpp model/entry_cache.cpp model/plain_batches.cpp model/text_encoding.cpp
   model/bytes.cpp model/origin.cpp model/encodings.cpp model/transaction_codec.cpp
   model/compaction.cpp model/layout_codec.cpp model/pieces.cpp
-  model/transaction_records_codec.cpp model/kafka_header.cpp model/trash_codec.cpp model/older_peers.cpp model/common_templates.cpp)
+  model/transaction_records_codec.cpp model/kafka_header.cpp model/trash_codec.cpp model/peer_failure.cpp model/common_templates.cpp)
 target_link_libraries(waybill_nouns PUBLIC waybill_options
                       PRIVATE waybill_format xxhash::xxhash zstd::libzstd_shared)
 waybill_units(waybill_nouns HOT templates common_templates HOT all .)

@@ -62,7 +62,7 @@ struct store_options {
 };
 
 /// Versions of a data directory's format: docs/internals/format.md.
-inline constexpr int newest_format = 4;
+inline constexpr int newest_format = 5;
 inline constexpr int oldest_restored_format = 3;
 
 /// While a data directory has a file of this name, some of its partitions are incomplete, and no

@@ -125,10 +125,6 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
   result<user> change(const user_change& what, const secret& token) {
     if (!is_valid_name(what.name)) // the name becomes part of a key
       return changed({}, nullptr, what, {});
-    // Release 0.1.0 would drop the grant when it changes the user.
-    if (!node->has_version(cluster_version_0_2) &&
-        std::ranges::count(what.granted, verb::backup, &grant::what) > 0)
-      return needs_version(cluster_version_0_2, "the grant `backup`");
     if (!what.seen.empty() && !is_confirmed) // it would make an outdated record the newest
       return failure{ec::overloaded, "the users may be outdated"};
     user made;

@@ -49,12 +49,10 @@ void ask_for_edges(const std::shared_ptr<edge_survey>& survey, const node_view& 
   when_answered<summary_ptr>(
       session.self->request(source, memory_answer_timeout, atom::describe_v, cursor),
       [survey, at](const result<summary_ptr>& summary) {
-        if (!summary)
-          survey->all[at].why_unknown = "it does not respond";
-        else if (*summary && (*summary)->facts.edges)
+        if (summary && *summary)
           survey->all[at].counts = (*summary)->facts.edges;
         else
-          survey->all[at].why_unknown = "it runs an older release";
+          survey->all[at].why_unknown = "it does not respond";
         survey->count_one();
       });
 }
@@ -121,7 +119,7 @@ call_terms terms(const model::browse_filtered_request& request, const admin_call
 
 void browse_partition(const model::browse_request& request, const std::string& filter,
                       const admin_reply<model::browsed_batches>& reply) {
-  if (const auto why = bad_filter(filter, reply.node()))
+  if (const auto why = bad_filter(filter))
     return reply.refuse(*why);
   using enum browse_wish::start;
   constexpr std::array starts{offset, time, before};

@@ -10,14 +10,6 @@ namespace waybill {
 
 namespace {
 
-/// @returns whether the call was refused
-bool refuse_early_backup(const admin_exchange& exchange) {
-  if (exchange.node().has_version(cluster_version_0_2))
-    return false;
-  exchange.refuse(needs_version(cluster_version_0_2, "a backup or a standby"));
-  return true;
-}
-
 coordinator_actor metadata_of(const admin_exchange& exchange) {
   return find_role<coordinator_actor>(exchange.session().self->system(), role::metadata);
 }
@@ -45,8 +37,6 @@ void prove_deleted(const admin_exchange& exchange, const partition_ref& partitio
 
 void with_exact_leader(const admin_exchange& exchange, const partition_ref& partition,
                        const admin_exchange::leader_handler& then) {
-  if (refuse_early_backup(exchange))
-    return;
   const auto check_name = [exchange, partition, then](const topic_view& named) {
     exchange.with_leader(named, partition.id.number, [&](const partition_leader_actor& leader) {
       if (named.id == partition.id.topic)
@@ -139,8 +129,6 @@ call_terms terms(const model::read_catalog_request& /*request*/, const admin_cal
 
 /// A client takes `unreachable` as the advice to try another node.
 void serve(const model::read_catalog_request& /*request*/, const catalog_reply& reply) {
-  if (refuse_early_backup(reply))
-    return;
   if (reply.node().coordinator_up)
     return flush_and_read(reply);
   when_answered<node_list>(
@@ -195,8 +183,6 @@ call_terms terms(const model::note_backup_request& request, const admin_caller& 
 }
 
 void serve(const model::note_backup_request& request, const plain_reply& reply) {
-  if (refuse_early_backup(reply))
-    return;
   with_records(reply, backup_prefix, [&note = request.note, reply](const versioned_list& records) {
     const auto key = std::string{backup_prefix} + note.name;
     const auto found = std::ranges::find(records, key, &versioned_list::value_type::first);

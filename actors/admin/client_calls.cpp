@@ -45,7 +45,7 @@ void serve(const model::list_connections_request& request,
     for (const auto& [node, part] : parts) {
       if (!request.node.empty() && node != request.node)
         continue;
-      if (!part || !part->knows_subject) {
+      if (!part) {
         all.missing.push_back(node);
         continue;
       }
@@ -77,8 +77,6 @@ void serve(const model::close_connection_request& request, const plain_reply& re
     const auto& part = found->second;
     if (!part)
       reply.fail({ec::timed_out, node + " does not respond"});
-    else if (!part->knows_closing)
-      reply.refuse(needs_version(cluster_version_0_3, "closing a connection of another node"));
     else if (part->connections.empty())
       reply.refuse({ec::not_found,
                     node + " has no " + connection + "; `waybill connection list` shows them"});

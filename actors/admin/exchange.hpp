@@ -32,8 +32,6 @@ struct admin_context {
   [[nodiscard]] milliseconds short_timeout() const {
     return std::min(timeout(), memory_answer_timeout);
   }
-  /// Whether every leader knows the messages that concern the trash.
-  [[nodiscard]] bool has_trash() const { return args.node->has_version(cluster_version_0_3); }
   [[nodiscard]] partition_supervisor_actor partitions() const;
 
   /// Fails the call as soon as the leader ends. One whose node is gone never responds.

@@ -95,8 +95,6 @@ std::optional<failure> wrong_epoch(const topic_view::place& partition, std::int3
 /// Why this node does not serve the partition to Kafka's clients; none: it leads it.
 std::optional<failure> not_led_here(const admin_context& session, const topic_view& topic,
                                     std::uint32_t partition) {
-  if (!session.args.node->has_version(cluster_version_0_2))
-    return needs_version(cluster_version_0_2, "Kafka's protocol");
   if (partition >= topic.partitions.size())
     return no_partition(topic, partition);
   const auto& leader = topic.partitions[partition].leader;

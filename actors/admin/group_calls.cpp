@@ -65,27 +65,13 @@ To settings_of(const From& from) {
           .kind = from.kind};
 }
 
-std::optional<failure> bad_update(const policy_update& change, const node_context& node) {
+std::optional<failure> bad_update(const policy_update& change) {
   if (change.overflow > overflow_mode::refuse_and_dead_letter)
     return failure{ec::bad_argument, "the overflow mode is not known here: use refuse, "
                                      "dead-letter or refuse-and-dead-letter"};
   if (change.kind > group_kind::offsets)
     return failure{ec::bad_argument, "the group's kind is not known here: use leases or offsets"};
-  if (!node.has_version(cluster_version_0_2)) {
-    if (change.kind == group_kind::offsets)
-      return needs_version(cluster_version_0_2, "a group of the kind offsets");
-    if (change.max_length.value_or(no_length_limit) < no_length_limit ||
-        change.max_bytes.value_or(no_length_limit) < no_length_limit ||
-        change.overflow > overflow_mode::refuse)
-      return needs_version(cluster_version_0_2, "a length limit");
-    if (change.priorities.value_or(0) > 0)
-      return needs_version(cluster_version_0_2, "a group with priorities");
-    if (change.single_active.value_or(false))
-      return needs_version(cluster_version_0_2, "a single active consumer");
-    if (change.fail_for.value_or(milliseconds{0}) != milliseconds{0})
-      return needs_version(cluster_version_0_2, "a group's fail-for");
-  }
-  return bad_settings({change.filter.value_or(""), change.expires.value_or(milliseconds{0})}, node);
+  return bad_filter(change.filter.value_or(""));
 }
 
 template <class Request>
@@ -101,7 +87,7 @@ void serve(const model::configure_group_request& request, const plain_reply& rep
   auto update = settings_of<policy_update>(request.policy);
   update.keep_filter = request.keep_filter;
   update.only_if_default = request.only_if_default;
-  if (const auto why = bad_update(update, reply.node()))
+  if (const auto why = bad_update(update))
     return reply.refuse(*why);
   at_every_leader(
       request.topic, reply,
@@ -289,10 +275,8 @@ void delete_group(const model::delete_group_request& request, disposal how,
   at_every_leader(request.topic, reply,
                   [&request, how, reply](const partition_leader_actor& leader,
                                          std::uint32_t /*count*/, answer_to<void> then) {
-                    when_answered<void>(reply.session().has_trash()
-                                            ? reply.request(leader, atom::remove_v, request.group,
-                                                            discarded_by(reply.caller(), how))
-                                            : reply.request(leader, atom::remove_v, request.group),
+                    when_answered<void>(reply.request(leader, atom::remove_v, request.group,
+                                                      discarded_by(reply.caller(), how)),
                                         std::move(then));
                   });
 }
@@ -314,8 +298,6 @@ call_terms terms(const model::group_offset_request& request, const admin_caller&
 }
 
 void serve(const model::group_offset_request& request, const admin_reply<offset_result>& reply) {
-  if (!reply.node().has_version(cluster_version_0_2))
-    return reply.refuse(needs_version(cluster_version_0_2, "Kafka's protocol"));
   reply.with_leader(
       request.topic, request.partition, [&request, reply](const partition_leader_actor& leader) {
         auto asked = request.request;

@@ -161,10 +161,7 @@ void purge_letters(const admin_exchange& exchange, const model::dead_letter_sele
       letters.topic, letters.partition,
       [exchange, letters, discard, then](const partition_leader_actor& leader) {
         exchange.await<redrive_result>(
-            exchange.session().has_trash()
-                ? exchange.request(leader, atom::purge_v, letters.group, letters.offsets, discard)
-                : exchange.request(leader, atom::purge_v, letters.group, letters.offsets),
-            then);
+            exchange.request(leader, atom::purge_v, letters.group, letters.offsets, discard), then);
       });
 }
 

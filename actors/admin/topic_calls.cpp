@@ -121,8 +121,6 @@ void grow_topic(const topic_details& topic, const growth_options& options,
 }
 
 void serve(const model::grow_topic_request& request, const plain_reply& reply) {
-  if (!reply.node().has_version(cluster_version_0_3))
-    return reply.refuse(needs_version(cluster_version_0_3, "adding partitions"));
   if (request.growth.grace < milliseconds{0} || request.growth.grace > std::chrono::hours{1})
     return reply.refuse({ec::bad_argument, "the grace period must be from 0 to 1 hour"});
   if (reply.deletion() != nullptr && !reply.deletion()->queue.empty())

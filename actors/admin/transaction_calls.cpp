@@ -7,14 +7,6 @@ namespace waybill {
 
 namespace {
 
-/// @returns whether the call was refused
-bool refuse_early_transaction(const admin_exchange& exchange) {
-  if (exchange.node().has_version(cluster_version_0_2))
-    return false;
-  exchange.refuse(needs_version(cluster_version_0_2, "a transactional message"));
-  return true;
-}
-
 /// Whose transactions the caller may list and decide; empty: everybody's.
 std::string transaction_owner(const admin_caller& caller, const std::string& topic) {
   return caller.may({need::kind::manage, topic}) ? std::string{} : caller.login;
@@ -22,8 +14,6 @@ std::string transaction_owner(const admin_caller& caller, const std::string& top
 
 void serve(const model::list_undecided_request& request,
            const admin_reply<model::undecided_messages>& reply) {
-  if (refuse_early_transaction(reply))
-    return;
   const undecided_request query{transaction_owner(reply.caller(), request.topic), request.group,
                                 request.older, request.from, request.most};
   reply.with_leader(request.topic, request.partition,
@@ -41,8 +31,7 @@ call_terms terms(const model::decide_request& request, const admin_caller& /*cal
 }
 
 void serve(const model::decide_request& request, const admin_reply<model::decide_answer>& reply) {
-  if (!refuse_early_transaction(reply))
-    reply.session().transactions->decide(request, reply);
+  reply.session().transactions->decide(request, reply);
 }
 
 void serve(const model::transaction_call& call, const admin_reply<transaction_response>& reply) {

@@ -72,8 +72,6 @@ call_terms listing_trash(const Request& request, const admin_caller& /*caller*/)
 }
 
 void serve(const model::list_trash_request& request, const admin_reply<trash_listing>& reply) {
-  if (!reply.session().has_trash())
-    return reply.send({});
   with_topics_named(reply, request.topic, [reply](const topic_list& topics) {
     gather_trash(reply, topics, {}, memory_answer_timeout,
                  [reply](const trash_contents& all) { reply.send(to_model(all)); });
@@ -82,8 +80,6 @@ void serve(const model::list_trash_request& request, const admin_reply<trash_lis
 
 void serve(const model::list_deleted_topics_request& request,
            const admin_reply<resolved_list>& reply) {
-  if (!reply.session().has_trash())
-    return reply.send({});
   with_topics_named(reply, request.topic, [reply](const topic_list& topics) {
     resolved_list deleted;
     for (const auto& each : topics)
@@ -120,8 +116,6 @@ call_terms terms(const model::empty_trash_request& request, const admin_caller& 
 }
 
 void serve(const model::empty_trash_request& request, const admin_reply<emptied_trash>& reply) {
-  if (!reply.session().has_trash())
-    return reply.refuse(needs_version(cluster_version_0_3, "the trash"));
   with_topics_named(reply, request.topic, [&request, reply](const topic_list& topics) {
     if (topics.empty() || request.topic.empty())
       return reply.refuse({ec::unknown_topic, "there is no topic \"" + request.topic +
@@ -257,8 +251,6 @@ void restore_item(const model::restore_item_request& request, const trash_source
 }
 
 void serve(const model::restore_item_request& request, const restore_reply& reply) {
-  if (!reply.session().has_trash())
-    return reply.refuse(needs_version(cluster_version_0_3, "the trash"));
   reply.with_topic(request.topic, [&request, reply](const topic_view& found) {
     reply.with_leader(found, request.partition, [&](const partition_leader_actor& leader) {
       restore_item(request, {{found.id, request.partition}, leader}, reply);

@@ -134,7 +134,7 @@ std::string to_text(const topic_record& r) {
             {"min_in_sync", r.min_in_sync},
             {"durability", r.confirms == durability::local ? "local" : "replicated"},
             {"replicas", r.replicas}};
-  // Only if set: nodes compare these texts, also with those of release 0.1.0.
+  // Only if set: nodes compare these texts, also with stored ones that predate a field.
   if (r.kafka.partitioner == key_partitioner::murmur2)
     text["partitioner"] = "murmur2";
   if (r.kafka.fetch_ignores_times)
@@ -154,7 +154,7 @@ std::string to_text(const topic_record& r) {
   if (!r.next_name.empty())
     text["next_name"] = r.next_name;
   if (r.deletion) {
-    text["deleted"] = true; // for a backup of release 0.2.0, which then leaves the topic out
+    text["deleted"] = true; // as format 4 has it; `emptied` holds `r.deleted`
     text["deletion"] = to_json(r, *r.deletion);
   }
   return text.dump(-1, ' ', false, json::error_handler_t::replace);

@@ -38,7 +38,7 @@ struct topic_record {
   /// Of two records with one id, that with more renames holds.
   std::uint32_t renames = 0;
   std::string next_name{}; ///< not empty: it is being renamed, and nothing else may change it
-  /// Rises with each change from cluster version 11 on: milliseconds since 1970, or more.
+  /// Rises with each change: milliseconds since 1970, or more; 0 in records before version 11.
   std::uint64_t revision = 0;
   count_history earlier_counts{}; ///< of its partitions, if it has grown
   milliseconds growth_grace{};    ///< of the last growth
@@ -80,9 +80,9 @@ struct membership_record {
   std::uint64_t revision = 0;
 };
 
-/// Key: `cluster/version`. A cluster without this record has the oldest version.
+/// Key: `cluster/version`.
 struct version_record {
-  std::uint32_t version = oldest_cluster_version;
+  std::uint32_t version = unrecorded_cluster_version;
   std::uint32_t target = 0; ///< the nodes are to raise their directories' format for this version
   /// Only in a node's own store: when it first ran a release with a higher version; 0: it has not.
   wall_time upgraded{};
@@ -93,7 +93,6 @@ struct version_record {
 
 inline constexpr std::string_view cluster_prefix = "cluster/";
 inline constexpr std::string_view version_key = "cluster/version";
-/// Release 0.1.0 reads nothing below this prefix, so it may be written before `finalize`.
 inline constexpr std::string_view stop_reservation_key = "restarts/reservation";
 /// Before the name of a `backup_status`.
 inline constexpr std::string_view backup_prefix = "backups/";

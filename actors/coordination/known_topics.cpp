@@ -10,7 +10,6 @@ namespace waybill {
 namespace {
 
 constexpr std::string_view first_line = "1\n"; ///< a version, as the coordinator's records have one
-constexpr std::string_view of_cluster = "known-topics/";
 constexpr std::string_view of_single_node = "coordinator/topics/";
 
 std::string_view behind_version(std::string_view text) {
@@ -20,7 +19,7 @@ std::string_view behind_version(std::string_view text) {
 } // namespace
 
 std::string known_topic_key(topic_id id) {
-  return std::string{of_cluster} + std::to_string(id.value);
+  return std::string{known_topic_prefix} + std::to_string(id.value);
 }
 
 /// The same on every standby, and at most 128 characters. Ids are random, so a part suffices.
@@ -63,7 +62,7 @@ std::optional<known_topic> find_known_topic(const store& data, topic_id id) {
 }
 
 bool has_served_in_cluster(const store& data) {
-  const auto kept = data.records(std::string{of_cluster});
+  const auto kept = data.records(std::string{known_topic_prefix});
   return !kept || !kept->empty();
 }
 
@@ -74,7 +73,7 @@ std::map<topic_id, known_topic> known_topics(const store& data) {
       if (const auto record = parse_topic_record(behind_version(text)))
         all.insert_or_assign(record->id, known_topic{key.substr(of_single_node.size()), *record,
                                                      std::max(record->replicas, 1u)});
-  if (const auto kept = data.records(std::string{of_cluster}))
+  if (const auto kept = data.records(std::string{known_topic_prefix}))
     for (const auto& [key, text] : *kept)
       if (auto known = parse_known_topic(text))
         all.insert_or_assign(known->record.id, *std::move(known));

@@ -20,6 +20,9 @@ struct known_topic {
   std::set<std::string> nodes{}; ///< nodes with replicas of the partitions that this node has
 };
 
+/// Before a topic's id, in the store.
+inline constexpr std::string_view known_topic_prefix = "known-topics/";
+
 /// The name under which a standby keeps a topic that its source has deleted.
 [[nodiscard]] std::string name_when_deleted(const known_topic& t);
 /// The key of the topic's record in the store.

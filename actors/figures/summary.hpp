@@ -86,9 +86,9 @@ struct node_facts {
   std::string version, http_address;
   std::optional<disk_outlook> disk{};
   std::vector<flow_point> flow{};     ///< ascending
-  std::optional<edge_counts> edges{}; ///< none: the node runs an older release
+  std::optional<edge_counts> edges{}; ///< every summary has it
   std::optional<node_usage> usage{};  ///< likewise
-  std::uint64_t memory_bytes_max = 0; ///< `memory.bytes-max` in effect; 0: likewise
+  std::uint64_t memory_bytes_max = 0; ///< `memory.bytes-max` in effect
 };
 
 /// A type of its own, because CAF leaves an `alarm_report` out when it writes a message.
@@ -129,8 +129,6 @@ struct group_wish {
   std::string group;
   /// For reasons: the node that is to count each partition, so that none is counted twice.
   std::vector<std::string> leaders{};
-  /// An older release sees only the members above. Its answer to another subject than a group lacks
-  /// `knows_subject`, and is ignored.
   subject about = subject::group;
   std::string topic_name{}; ///< for consumers; empty, like `group`: all
   std::string pattern{};    ///< for connections and consumers; empty: all
@@ -176,12 +174,12 @@ struct group_part {
   wall_time counted_at{};     ///< the oldest of those counts
   bool is_counting = false;   ///< some count is not current
   std::uint64_t read = 0;     ///< dead letters that the newest counts have, or have so far
-  bool knows_subject = false; ///< false: the node runs an older release
+  bool knows_subject = false; ///< only for 0.3.0, which ignores an answer without it
   std::vector<node_point> node_points{}; ///< ascending
   std::vector<connection_info> connections{};
   std::vector<consumer_info> consumers{};
   bool is_truncated = false;  ///< the node has more connections or consumers
-  bool knows_closing = false; ///< as `knows_subject`
+  bool knows_closing = false; ///< likewise, for an answer about connections
   std::uint64_t amqp_connections = 0, amqp_channels = 0; ///< for `amqp_totals`
 };
 
@@ -193,24 +191,24 @@ struct group_part {
   X(summary_cursor, 4)                                                                             \
   X(books_check, 4)                                                                                \
   X(group_rates, 2)                                                                                \
-  X(partition_report, 6, 5)                                                                        \
+  X(partition_report, 6)                                                                           \
   X(flow_point, 4)                                                                                 \
   X(disk_outlook, 4)                                                                               \
   X(gateway_counts, 7)                                                                             \
   X(edge_counts, 3)                                                                                \
   X(node_usage, 3)                                                                                 \
-  X(node_facts, 7, 4, 6)                                                                           \
+  X(node_facts, 7)                                                                                 \
   X(alarm_copy, 10)                                                                                \
   X(alarm_summary, 4)                                                                              \
   X(node_summary, 6)                                                                               \
   X(connection_closing, 3)                                                                         \
-  X(group_wish, 9, 4, 7)                                                                           \
+  X(group_wish, 9)                                                                                 \
   X(series_point, 7)                                                                               \
   X(reason_count, 6)                                                                               \
   X(node_point, 7)                                                                                 \
   X(connection_traffic, 4)                                                                         \
   X(channel_info, 7)                                                                               \
   X(amqp_connection_info, 5)                                                                       \
-  X(connection_info, 13, 9, 9)                                                                     \
-  X(consumer_info, 12, 9, 9)                                                                       \
-  X(group_part, 15, 7, 12)
+  X(connection_info, 13)                                                                           \
+  X(consumer_info, 12)                                                                             \
+  X(group_part, 15)

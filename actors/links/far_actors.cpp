@@ -3,7 +3,6 @@
 
 #include "actors/links/far_messages.hpp"
 #include "actors/messages.hpp"
-#include "actors/rules/cluster_version.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -58,14 +57,6 @@ std::string name_with_mark(caf::execution_unit* context, const caf::node_id& nam
   if (to(copy))
     bytes.clear();
   return {bytes.begin(), bytes.end()};
-}
-
-/// An older node reads the sentence of an error only if nothing follows it.
-caf::error for_link(const caf::error& why, std::uint32_t version) {
-  if (version >= cluster_version_0_3 || !why || why.category() != caf::atom("waybill"))
-    return why;
-  const auto found = to_failure(why);
-  return to_error({found.code, found.detail});
 }
 
 std::string_view rest_of(const caf::binary_deserializer& from) {
@@ -157,7 +148,7 @@ void far_actors::tell(link_lane lane, const head& what, const caf::error* why) {
   auto copy = what;
   auto failed = to(copy);
   if (!failed && why) {
-    auto reason = for_link(*why, version());
+    auto reason = *why;
     failed = to(reason);
   }
   if (!failed)
@@ -190,10 +181,6 @@ bool far_actors::send(caf::mailbox_element_ptr& what, caf::actor_id to, caf::err
   if (!what->stages.empty() || (from && from->nid != system_.node()))
     return refuse(ec::internal,
                   "a message from another node's actor cannot be forwarded to a third node");
-  auto& content = what->content();
-  for (std::size_t at = 0; version() < cluster_version_0_3 && at < content.size(); ++at)
-    if (content.match_element<caf::error>(at))
-      content.get_mutable_as<caf::error>(at) = for_link(content.get_as<caf::error>(at), version());
   link_message made;
   made.bytes.reserve(usual_message_bytes);
   head first{kind::message, to, from ? from->aid : 0, what->mid.integer_value()};

@@ -97,7 +97,7 @@ using partition_leader_actor = audited_actor::extend<
     caf::replies_to<atom::list, undecided_request>::with<undecided_list>,
     // From an admin session: create or change a group. Answers once committed.
     caf::replies_to<atom::group, std::string, policy_update>::with<done>,
-    caf::replies_to<atom::remove, std::string>::with<done>,
+    caf::replies_to<atom::remove, std::string, discard_options>::with<done>,
     // From an admin session: from there on the group reads. Answers once committed.
     caf::replies_to<atom::seek, std::string, seek_target>::with<seek_result>,
     // From an admin session: why does the group not settle its messages here?
@@ -115,7 +115,8 @@ using partition_leader_actor = audited_actor::extend<
     caf::reacts_to<atom::looked, std::string>,
     // Dead letters back to their group, or gone for good. Answers once committed.
     caf::replies_to<atom::redrive, std::string, std::vector<message_offset>>::with<redrive_result>,
-    caf::replies_to<atom::purge, std::string, std::vector<message_offset>>::with<redrive_result>,
+    caf::replies_to<atom::purge, std::string, std::vector<message_offset>,
+                    discard_options>::with<redrive_result>,
     // Dead letters to another partition. Answers when it is known what became of each.
     caf::replies_to<atom::transfer, std::string, std::vector<message_offset>,
                     transfer_wish>::with<redrive_result>,
@@ -148,17 +149,13 @@ using partition_leader_actor = audited_actor::extend<
     caf::replies_to<atom::fetch, fetch_request>::with<fetch_result>,
     caf::reacts_to<atom::fetch, fetch_report>,
     caf::replies_to<atom::fetch, offset_query>::with<found_offset>,
-    caf::replies_to<atom::fetch, message_offset>::with<found_offset>,
-    // From cluster version 11 on: the trash, and the requests above that say who discards.
-    caf::replies_to<atom::trash, trash_request>::with<trash_result>,
-    caf::replies_to<atom::remove, std::string, discard_options>::with<done>,
-    caf::replies_to<atom::purge, std::string, std::vector<message_offset>,
-                    discard_options>::with<redrive_result>,
     caf::replies_to<atom::fetch, message_offset, discard_options>::with<found_offset>,
-    // Likewise, from a partition supervisor that is about to delete the topic. An empty partition
-    // then refuses publishes for a few seconds.
+    // From an admin session: list, restore or empty the trash.
+    caf::replies_to<atom::trash, trash_request>::with<trash_result>,
+    // From a partition supervisor that is about to delete the topic. An empty partition then
+    // refuses publishes for a few seconds.
     caf::replies_to<atom::remove>::with<partition_contents>,
-    // Likewise, from an admin session or another leader.
+    // From an admin session or another leader.
     caf::replies_to<atom::decide, transaction_request>::with<transaction_response>,
     // From the leader of a child.
     caf::replies_to<atom::create, parent_request>::with<parent_response>,

@@ -152,9 +152,7 @@ void metadata_state::note_running() {
   auto found = metadata::running_peers::none;
   for (const auto& [key, each] : relayed_.list(std::string{node_prefix}).value_or(versioned_list{}))
     if (const auto record = parse_node_record(each.value); record && key != node_key(node_->node))
-      found = std::max(found, record->protocol_max < cluster_version_0_2
-                                  ? metadata::running_peers::without_markers
-                                  : metadata::running_peers::some);
+      found = metadata::running_peers::some;
   rules_.set_running(found);
 }
 
@@ -250,13 +248,9 @@ void metadata_state::run(const request_ptr& open) {
   }
 }
 
-/// A node of release 0.2.0 would drop the revision when it changes the record, and so make its
-/// change look older.
 void metadata_state::put(const request_ptr& open) {
   const auto& [what, key, over, timeout] = open->request;
-  auto text = node_->has_version(cluster_version_0_3)
-                  ? records().stamped(key, over.value, now_of(*self_).wall)
-                  : over.value;
+  auto text = records().stamped(key, over.value, now_of(*self_).wall);
   const auto written = [this, open, text](const result<versioned_record>& after) {
     if (!after || after->value != text)
       return open->answer(after);
@@ -266,13 +260,6 @@ void metadata_state::put(const request_ptr& open) {
     const auto* const of = records().row_of(open->request.key);
     if (!of || of->missing == metadata::absence::deletion || !has_room())
       return open->answer(as_asked);
-    // Without a revision, only a marker shows that a change is newer than a backup's record.
-    if (of->stamp && text == as_asked.value && open->request.over.version != 0 && !text.empty() &&
-        is_clustered() && !of->facts(open->request.key, text).is_final)
-      return ask({request_kind::store, {}, {}, open->request.timeout},
-                 [open, as_asked](const result<versioned_record>& stored) {
-                   open->answer(stored ? result<versioned_record>{as_asked} : stored);
-                 });
     store(records().take_urgent(), [open, as_asked] { open->answer(as_asked); });
   };
   when_answered<versioned_record>(

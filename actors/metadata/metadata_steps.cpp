@@ -101,8 +101,7 @@ metadata_start read_metadata(const node_context& node) {
   if (!has_served_in_cluster(data))
     records.inherit(lines_below(data, replica::single_node_prefix), standby_time(data));
   // Earlier releases have kept these two in other places.
-  if (own_version && own_version->version >= cluster_version_0_2 &&
-      !records.has_any(cluster_prefix))
+  if (own_version && !records.has_any(cluster_prefix))
     records.offer(std::string{version_key}, to_text(version_record{own_version->version}));
   if (!records.has_any(topic_prefix))
     for (const auto& [id, known] : known_topics(data))

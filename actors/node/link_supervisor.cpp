@@ -101,7 +101,7 @@ struct link_supervisor_state {
     end_removed_links();
     const auto now =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
-    if (now && args.node->has_version(cluster_version_0_3))
+    if (now)
       report_unlisted(now, time);
     if (!now || now.address() == partitions)
       return;

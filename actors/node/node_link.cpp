@@ -199,7 +199,7 @@ struct node_link_state {
     else if (!is_plain && plain->is_raised())
       plain->take_back("the link to node " + args.peer + " has TLS now");
     tell(peer_news::state::up, other.partitions);
-    if (args.relay && version() >= cluster_version_0_2)
+    if (args.relay)
       caf::send_as(args.relay, caf::actor_cast<link_supervisor_actor>(peer), atom::join_v,
                    args.node->node, args.node->process.value);
     next_step_after(first_ping_after);

@@ -140,6 +140,8 @@ struct node_supervisor_state {
     const auto why = to_failure(down.reason);
     if (what == role::storage_writer)
       return fail({ec::storage_failed, why.detail});
+    if (what == role::version_keeper && why.code == ec::version_unsupported)
+      return fail(why);
     if (what == role::metadata) // its subscriptions last as long as the node
       return fail({ec::internal, "the metadata replica has stopped: " + why.detail});
     if (!intensity->may_restart(now_of(*self).steady))

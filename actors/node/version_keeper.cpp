@@ -24,6 +24,10 @@ result<version_record> parse_own_version(const std::string& text) {
   return parse_version_record(text.substr(text.find('\n') + 1));
 }
 
+std::uint32_t supported_version(const version_record& record) {
+  return std::clamp(record.version, oldest_cluster_version, newest_cluster_version);
+}
+
 class version_keeper {
 public:
   static inline const char* name = "version-keeper";
@@ -143,6 +147,8 @@ private:
   void step() {
     const auto record = record_ ? parse_version_record(record_->value) : failure{};
     if (record && running_) {
+      if (const auto version = too_old_version(*record))
+        return self_->quit(to_error(cluster_too_old("the cluster has", *version)));
       follow(*record);
       if (node_->is_bootstrapping)
         decide_if_new();
@@ -154,6 +160,13 @@ private:
       write(*record);
   }
 
+  /// Only a node that began with a new directory can meet such a cluster: others have migrated it.
+  [[nodiscard]] std::optional<std::uint32_t> too_old_version(const version_record& record) const {
+    const auto version = record_->version != 0 ? record.version : initial_version(running());
+    const bool is_too_old = node_->cluster.is_clustered && version < oldest_cluster_version;
+    return is_too_old ? std::optional{version} : std::nullopt;
+  }
+
   /// Whether a node with older data has come to a cluster that was taken for a new one.
   [[nodiscard]] bool is_refuted(const version_record& record) const {
     return record.is_assumed && initial_version(running()) < record.version;
@@ -163,9 +176,10 @@ private:
   void follow(const version_record& record) {
     if (is_refuted(record))
       return;
-    const auto version = std::min(record.version, newest_cluster_version);
+    const auto version = supported_version(record);
     raise_format_for(version);
-    if (format_ && (!node_->has_version(version) || is_assumed_)) {
+    if (format_ && (!node_->has_version(version) || is_assumed_ ||
+                    (node_->is_bootstrapping && record_->version != 0))) {
       node_->cluster_version = version;
       node_->is_bootstrapping = false;
       is_assumed_ = record.is_assumed;
@@ -246,12 +260,12 @@ private:
     const version_record own{.version = node_->cluster_version,
                              .upgraded = has_newest_version() ? wall_time{} : upgraded_,
                              .is_assumed = is_assumed_};
-    const auto text = std::string{own_version_head} + to_text(own);
-    if (node_->is_bootstrapping || saved_ == text || !has_room())
+    const auto line = cluster_version_line(own);
+    if (node_->is_bootstrapping || saved_ == line.second || !has_room())
       return;
-    saved_ = text;
+    saved_ = line.second;
     caf::anon_send(find_role<storage_writer_actor>(self_->system(), role::storage_writer),
-                   atom::record_v, record_list{{own_version_key, text}});
+                   atom::record_v, record_list{line});
   }
 
   void write(const version_record& record) {
@@ -262,7 +276,7 @@ private:
       wanted.is_assumed = !has_topic_; // from then on the directories hold what needs this version
     else if (node_->is_bootstrapping && initial_version_ && record_->version == 0)
       wanted = {.version = *initial_version_, .is_assumed = *initial_version_ > record.version};
-    else if (!node_->cluster.is_clustered) // its directory's format may say more
+    else if (!node_->cluster.is_clustered) // its directory may say more
       wanted.version = std::max(wanted.version, node_->cluster_version.load());
     if (!requests_.empty()) {
       auto& raised = nodes_that_can_go_back(running()).empty() ? wanted.version : wanted.target;
@@ -324,6 +338,10 @@ std::optional<version_record> stored_cluster_version(const store& data) {
   return record ? std::optional{*record} : std::nullopt;
 }
 
+record_list::value_type cluster_version_line(const version_record& own) {
+  return {own_version_key, std::string{own_version_head} + to_text(own)};
+}
+
 result<void> load_cluster_version(node_context& node) {
   const auto stored = node.data->record(own_version_key);
   if (!stored)
@@ -333,12 +351,11 @@ result<void> load_cluster_version(node_context& node) {
     return record.error();
   // A single node is its own cluster. Under an Env of its own its format never changes.
   const auto format = static_cast<std::uint32_t>(node.data->format_version());
-  const bool is_unmarked = format == 1 && (*stored || !node.data->recovered().empty());
-  const auto of_format = is_unmarked ? oldest_cluster_version : version_for_format(format);
-  const auto of_record = std::min(record->version, newest_cluster_version);
+  const auto of_format =
+      format == 1 && *stored ? oldest_cluster_version : version_for_format(format);
+  const auto of_record = supported_version(*record);
   node.cluster_version = node.cluster.is_clustered ? of_record : std::max(of_record, of_format);
-  // Release 0.1.0 has stored no version, so its directories are known by their format.
-  node.is_bootstrapping = node.cluster.is_clustered && !*stored && of_format > cluster_version_0_1;
+  node.is_bootstrapping = node.cluster.is_clustered && !*stored;
   return {};
 }
 

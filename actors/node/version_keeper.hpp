@@ -6,7 +6,7 @@
 
 namespace waybill {
 
-/// VERSION KEEPER.
+/// VERSION KEEPER. Ends with `version_unsupported` in a cluster that is too old for this release.
 using version_keeper_actor = record_follower_actor::extend<
     // From an admin session: fails with what would stop `finalize` now.
     caf::replies_to<atom::verify>::with<done>,
@@ -17,7 +17,10 @@ using version_keeper_actor = record_follower_actor::extend<
 
 /// The version that a node last ran at on this directory; none: no node has, or nobody can tell.
 [[nodiscard]] std::optional<version_record> stored_cluster_version(const store& data);
+/// The key and the value in the store by which `stored_cluster_version` answers so.
+[[nodiscard]] record_list::value_type cluster_version_line(const version_record& own);
 /// Sets the `cluster_version` and `is_bootstrapping` that a node starts with, from its store alone.
+/// @pre `migrate_data` has succeeded
 [[nodiscard]] result<void> load_cluster_version(node_context& node);
 
 [[nodiscard]] version_keeper_actor spawn_version_keeper(caf::actor_system& system,

@@ -110,10 +110,8 @@ struct copy_carrier_state {
       return self->quit(to_error(piece.error()));
     if (piece->empty())
       return send({install_piece::kind::finish, args.leading, 0});
-    // Below cluster version 10, release 0.1.0 may have left such a gap on this disk.
     for (const auto& each : *piece)
-      if (const auto* lost = std::get_if<dead_letter_removed>(&each);
-          lost && args.node->has_version(cluster_version_0_2))
+      if (const auto* lost = std::get_if<dead_letter_removed>(&each))
         return self->quit(to_error(
             {ec::damaged, "dead letter " + std::to_string(lost->offset.value) + " of group \"" +
                               lost->group + "\" is missing on node " + args.node->node}));

@@ -301,10 +301,7 @@ auto partition_leader_state::messages_of_clients() {
       },
       [this](atom::fetch, const fetch_request& request) { return fetches_.fetch(request); },
       [this](atom::fetch, const fetch_report& sent) { served_.fetches(now()).report(sent); },
-      [this](atom::fetch, const offset_query& query) { return fetches_.find(query); },
-      [this](atom::fetch, message_offset before) {
-        return by<found_offset>(served_.fetches(now()), &fetch_handler::delete_records, before);
-      });
+      [this](atom::fetch, const offset_query& query) { return fetches_.find(query); });
 }
 
 auto partition_leader_state::messages_of_people() {
@@ -312,9 +309,6 @@ auto partition_leader_state::messages_of_people() {
       // Groups.
       [this](atom::group, text group, const policy_update& change) {
         return by<void>(served_.groups(now()), &group_desk::set, group, change);
-      },
-      [this](atom::remove, text group) {
-        return by<void>(served_.groups(now()), &group_desk::remove, group);
       },
       [this](atom::seek, text group, const seek_target& target) {
         return by<seek_result>(served_.groups(now()), &group_desk::seek, group, target);
@@ -329,9 +323,6 @@ auto partition_leader_state::messages_of_people() {
       // Dead letters.
       [this](atom::redrive, text group, offsets letters) {
         return by<redrive_result>(served_.letters(now()), &letter_desk::redrive, group, letters);
-      },
-      [this](atom::purge, text group, offsets letters) {
-        return by<redrive_result>(served_.letters(now()), &letter_desk::purge, group, letters);
       },
       [this](atom::transfer, text group, offsets letters, const transfer_wish& wish) {
         return by<redrive_result>(served_.transfers(now()), &transfer_desk::transfer, group,

@@ -63,8 +63,6 @@ struct consumer_partitions {
   /// A leader that fell silent before the group's creation knows by then that it is unreachable,
   /// and keeps messages for the group.
   [[nodiscard]] milliseconds silence_noticed_at() const {
-    if (!args.node->has_version(cluster_version_0_3))
-      return opening_since + leader_wait; // it would keep none
     const auto link_timeout = args.node->cluster.session_timeout / 2;
     const auto elapsed = std::min(group_age.value_or(milliseconds{0}), link_timeout);
     return opening_since + link_timeout - elapsed + leader_wait;

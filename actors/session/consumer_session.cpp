@@ -35,7 +35,7 @@ struct consumer_session_state : consumer_partitions {
     is_paused = what().is_paused;
     if (const auto why = bad_subscription(what(), args.node->bounds.delivery))
       return refuse(*why);
-    if (const auto why = bad_settings(what().settings, *args.node))
+    if (const auto why = bad_filter(what().settings.filter))
       return refuse(*why);
     look_up_topic(self, args.node, what().topic,
                   [this](const topic_ptr& found, const failure* why) {
@@ -111,7 +111,7 @@ struct consumer_session_state : consumer_partitions {
       if (places[number].leader == leader)
         not_joined(number, to_failure(error));
     };
-    if (what().settings.any() || (places.size() > 1 && args.node->has_version(cluster_version_0_3)))
+    if (what().settings.any() || places.size() > 1)
       self->request(leader, patience(), atom::subscribe_v, receiver, request)
           .then(on_joined, on_error);
     else

@@ -97,7 +97,7 @@ failure without_answer(const std::string& topic, std::uint32_t partition) {
                               "are in sync, and try again"};
 }
 
-std::optional<failure> bad_opening(const open_producer_call& request, const node_context& node) {
+std::optional<failure> bad_opening(const open_producer_call& request) {
   for (const auto& each : {request.topic, request.name})
     if (!is_valid_name(each))
       return failure{ec::bad_name, "\"" + each +
@@ -107,8 +107,6 @@ std::optional<failure> bad_opening(const open_producer_call& request, const node
     return failure{ec::not_allowed,
                    "\"" + request.name +
                        "\" is reserved for redriving dead letters: choose another name"};
-  if (request.name == kafka_producer && !node.has_version(cluster_version_0_2))
-    return needs_version(cluster_version_0_2, "Kafka's protocol");
   return std::nullopt;
 }
 

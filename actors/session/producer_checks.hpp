@@ -3,7 +3,6 @@
 
 #include "actors/context.hpp"
 #include "actors/messages.hpp"
-#include "actors/rules/cluster_version.hpp"
 #include "actors/session/user_id_check.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/records_codec.hpp"
@@ -56,14 +55,11 @@ enum class batch_kind : std::uint8_t { plain, prepared };
 [[nodiscard]] failure without_answer(const std::string& topic, std::uint32_t partition);
 
 /// Why no such producer can be opened; none: it can.
-[[nodiscard]] std::optional<failure> bad_opening(const open_producer_call& request,
-                                                 const node_context& node);
+[[nodiscard]] std::optional<failure> bad_opening(const open_producer_call& request);
 
 /// Why the topic takes no prepared batch; none: it does.
-[[nodiscard]] inline std::optional<failure>
-bad_prepare(const node_context& node, const std::string& topic, durability confirms) {
-  if (!node.has_version(cluster_version_0_2))
-    return needs_version(cluster_version_0_2, "a transactional message");
+[[nodiscard]] inline std::optional<failure> bad_prepare(const std::string& topic,
+                                                        durability confirms) {
   if (confirms == durability::local)
     return failure{ec::bad_argument,
                    "topic \"" + topic +

@@ -75,7 +75,7 @@ struct producer_session_state {
     args = std::move(a);
     limits = limits_of_session(args.node->bounds, args.producer.name);
     interceptor = args.node->extensions.interceptor_of(topic_name());
-    if (const auto why = bad_opening(args.producer, *args.node))
+    if (const auto why = bad_opening(args.producer))
       return refuse(*why);
     look_up_topic(self, args.node, topic_name(),
                   [this](const topic_ptr& found, const failure* why) {
@@ -263,7 +263,7 @@ struct producer_session_state {
     auto& [partition, number, previous, batch, is_prepared, routed_by] = sent;
     auto why = refusal(partition, batch);
     if (!why && is_prepared)
-      why = bad_prepare(*args.node, topic_name(), confirms);
+      why = bad_prepare(topic_name(), confirms);
     if (why)
       return turn_away(call, *why);
     if (intake) {

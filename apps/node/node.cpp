@@ -5,6 +5,7 @@
 #include "actors/figures/figures_board.hpp"
 #include "actors/metadata/metadata_client.hpp"
 #include "actors/node/alarm_log.hpp"
+#include "actors/node/data_migration.hpp"
 #include "actors/node/link_supervisor.hpp"
 #include "actors/node/node_supervisor.hpp"
 #include "actors/node/version_keeper.hpp"
@@ -198,13 +199,13 @@ struct node::impl {
                         .upgrade_alarm_after = settings.node.upgrade_alarm_after,
                         .broadcast_grace = settings.node.broadcast_grace,
                         .is_single_node = settings.coordinator.is_single_node};
-    if (auto loaded = load_cluster_version(*context); !loaded)
-      return loaded;
     context->extensions.fill(config.extensions(), places_of(settings));
     if (auto read = closed->read_users(context); !read)
       return read;
     config.add_message_types<caf::id_block::waybill>();
     system = std::make_unique<caf::actor_system>(config);
+    if (auto loaded = load_version(); !loaded)
+      return loaded;
     if (front)
       front->recovers(*system, context);
     alarm_log = spawn_alarm_log(*system, [this](const alarm_report& a) { tell(a); });
@@ -230,6 +231,14 @@ struct node::impl {
       front->serves([this](milliseconds patience) { return well(patience); });
     }
     return {};
+  }
+
+  result<void> load_version() {
+    const auto place = place_of(config.values(), *context, *closed);
+    const auto migrated =
+        migrate_data(*system, context, place ? std::optional{place->coordinator} : std::nullopt,
+                     std::bind_front(options.log, log_level::warning));
+    return migrated ? load_cluster_version(*context) : migrated;
   }
 
   [[nodiscard]] std::vector<std::pair<std::string, std::uint16_t>> listener_ports() const {
@@ -411,7 +420,7 @@ struct node::impl {
       closed->stop();
     if (server)
       server->flush_access_log();
-    if (system && !failed) {
+    if (root && !failed) {
       caf::scoped_actor asker{*system};
       // Every step below has its own time-out, so this request ends.
       asker->request(root, caf::infinite, atom::stop_v)

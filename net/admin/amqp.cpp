@@ -253,7 +253,7 @@ std::vector<amqp_binding_view> list_bindings(admin_api& cluster, const amqp_sele
 std::optional<std::string> policy_warning(admin_api& cluster, const amqp_policy_request& request) {
   const auto wanted = policy_from(request);
   const auto now = granted_in(cluster, {});
-  const auto policy = record_to_set(wanted, now);
+  const auto policy = record_to_set(wanted);
   if (amqp::check_policy(policy)) // the node refuses it, and says why
     return std::nullopt;
   policy_preview preview{now, policy.vhost};

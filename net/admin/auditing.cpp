@@ -41,8 +41,6 @@ void look_for_strays(admin_api& depot, const std::string& topic, audit_verdict& 
       for (const auto& p : each.partitions)
         all.strays.push_back({each.was, each.id, p.partition});
   } catch (const client_error& e) {
-    if (e.code() == ec::version_unsupported)
-      return; // a node of the previous version cannot tell
     ++all.unread;
     ++all.partitions;
     all.strays_unknown = e.what();
@@ -53,8 +51,7 @@ void read_edges(admin_api& depot, audit_verdict& all) {
   try {
     all.edges = depot.audit_edges();
   } catch (const client_error& e) {
-    if (e.code() != ec::version_unsupported)
-      all.edges_unknown = e.what();
+    all.edges_unknown = e.what();
   }
 }
 

@@ -53,10 +53,10 @@ struct audit_verdict {
   std::uint64_t partitions = 0, groups = 0, confirmed = 0, entries = 0, wrong = 0, unread = 0;
   std::vector<stray> strays;
   std::string strays_unknown; ///< why nobody could tell of them; counts as unread
-  /// Empty: the caller lacks the grant `look *`, or the node runs an older release.
+  /// Empty: the caller lacks the grant `look *`.
   std::vector<node_edges> edges;
   std::string edges_unknown; ///< why the question for them failed
-  /// None: no node answers, or it runs an older release. It has no part in the verdict.
+  /// None: no node answers. It has no part in the verdict.
   std::optional<discard_summary> discards;
   [[nodiscard]] bool has_fault() const { return wrong > 0 || missing_at_edges(edges) > 0; }
   [[nodiscard]] bool is_proved() const {

@@ -36,7 +36,7 @@ kafka_group_view members_of(admin_api& cluster, const std::string& topic, const 
   try {
     auto [state, members] = ask(cluster, model::list_group_members_request{topic, group.name});
     return {state.empty() ? "Unknown" : state, std::move(members)};
-  } catch (const client_error&) { // as from a node before 0.3.0
+  } catch (const client_error&) { // the rest of the description is still of use
     return {"Unknown"};
   }
 }

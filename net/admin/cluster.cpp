@@ -1,12 +1,12 @@
 // Writes the answers of a cluster's commands as JSON, and prepares those that are final.
 #include "net/admin/cluster.hpp"
 
+#include "actors/rules/replication/offline_reason.hpp"
 #include "net/admin/moving.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/topics.hpp"
 #include "net/client/ask.hpp"
 #include "net/model/backups.hpp"
-#include "storage/model/older_peers.hpp"
 
 #include <algorithm>
 

@@ -48,14 +48,11 @@ void discard_counter::add(const std::string& topic, const partition_books& books
       discarded_[{topic, g.group}] += ever - g.reopened;
 }
 
-std::optional<discard_summary> discard_counter::summarise(admin_api& client,
-                                                          const std::string& topic) const {
+discard_summary discard_counter::summarise(admin_api& client, const std::string& topic) const {
   trash_listing trash;
   try {
     trash = client.list_trash(topic);
   } catch (const client_error& e) {
-    if (e.code() == ec::version_unsupported)
-      return std::nullopt;
     return discard_summary{.incomplete_why = e.what()};
   }
   discard_summary summary{.groups = restorable_in(trash),

@@ -36,9 +36,8 @@ class discard_counter {
 public:
   /// @param books of a leader
   void add(const std::string& topic, const partition_books& books);
-  /// Lists the trash. None: the node's release has none. @param topic empty: all
-  [[nodiscard]] std::optional<discard_summary> summarise(admin_api& client,
-                                                         const std::string& topic) const;
+  /// Lists the trash. @param topic empty: all
+  [[nodiscard]] discard_summary summarise(admin_api& client, const std::string& topic) const;
 
 private:
   /// By topic and group: discarded, and not brought back.

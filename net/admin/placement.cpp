@@ -205,8 +205,7 @@ json drain_node(admin_api& depot, const drain_wish& s, const moving_hooks& hooks
   static_cast<void>(plan()); // a drain that is refused changes nothing
   const auto nodes = depot.list_nodes();
   const auto found = std::ranges::find(nodes, s.node, &node_info::name);
-  // A node of release 0.2.0 knows no states.
-  if (!nodes.front().membership.empty() && (found == nodes.end() || !found->is_leaving()))
+  if (found == nodes.end() || !found->is_leaving())
     set_membership(depot, s.node, "draining");
   return json_of(drained_node{s.node, carry_out_all(depot, plan, s.within, hooks)});
 }

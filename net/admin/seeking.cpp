@@ -7,26 +7,12 @@
 #include "net/admin/transactions.hpp"
 #include "net/admin/when.hpp"
 #include "storage/model/compaction.hpp"
-#include "storage/model/older_peers.hpp"
 
 #include <algorithm>
 
 namespace waybill::admin {
 
 namespace {
-
-sought seek_one(admin_api& depot, const seek_wish& s, std::uint32_t partition,
-                const seek_to& target) {
-  try {
-    return depot.seek_group(s.topic, s.group, partition, target);
-  } catch (const client_error& e) {
-    if (!target.only_look || !is_refused_dry_run(e.what()))
-      throw;
-    throw client_error{{ec::version_unsupported,
-                        "The node is older than this command, and cannot report what a seek would "
-                        "skip: nothing was changed. Use --yes to seek without that check."}};
-  }
-}
 
 /// Refuses a place that no partition has before the group is made. Otherwise the group would begin
 /// at the oldest message.
@@ -140,7 +126,7 @@ seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& gr
   for (const auto& p : group.partitions) {
     if (s.partition && *s.partition != p.partition)
       continue;
-    const auto done = seek_one(depot, s, p.partition, target);
+    const auto done = depot.seek_group(s.topic, s.group, p.partition, target);
     all.partitions.emplace_back(p.partition, done);
     all.skipped += done.skipped;
     all.reopened += done.reopened;

@@ -33,7 +33,6 @@ struct finalized_cluster {
   std::uint64_t converted_policies = 0;
   std::vector<conversion_change> policy_changes{};
   std::vector<unconverted_policy> unconverted_policies{};
-  std::vector<std::string> compacted_topics{};
 };
 WAYBILL_TABLE(
     finalized_cluster, "ClusterFinalized", "",
@@ -48,18 +47,7 @@ WAYBILL_TABLE(
                      "The queues and exchanges that this changes"),
         WAYBILL_JSON(unconverted_policies, "unconverted_policies",
                      "They keep the rules of 0.2.0 until they are set again"),
-        WAYBILL_JSON(compacted_topics, "compacted_topics",
-                     "They were kept whole, and begin to shrink"),
     });
-
-/// A node of 0.2.0 lists only the names of releases, and 0.1.0 announces none.
-std::uint32_t highest_version_of(const node_info& node) {
-  if (node.cluster_version_max != 0)
-    return node.cluster_version_max;
-  if (node.release.empty())
-    return cluster_version_0_1;
-  return node.release.starts_with("0.2.") ? cluster_version_0_2 : cluster_version_0_3;
-}
 
 /// Ends at the first replica that cannot be read: each one of a node that has gone down would take
 /// the client's whole timeout. @throws client_error unless every replica passes
@@ -102,25 +90,6 @@ std::vector<conversion_change> risks_of(const policy_conversion& plan,
   return risks;
 }
 
-/// Adds the topics with `cleanup.policy=compact` to `accepted`, and asks about the new ones.
-void accept_compaction(admin_api& cluster, const finalize_options& options,
-                       std::vector<std::string>& accepted) {
-  std::vector<std::string> topics;
-  for (const auto& each : cluster.list_topics())
-    if (is_compacted(each.kafka) && std::ranges::count(accepted, each.name) == 0)
-      topics.push_back(each.name);
-  accepted.insert(accepted.end(), topics.begin(), topics.end());
-  if (topics.empty() || options.dry_run || options.allow_deletions ||
-      (options.confirm_compaction && options.confirm_compaction(topics)))
-    return;
-  throw client_error{{ec::not_allowed,
-                      "topic " + topics.front() +
-                          (topics.size() > 1 ? " and " + counted(topics.size() - 1, "other") : "") +
-                          " would begin to be compacted, so nothing was changed: a dry run lists "
-                          "them; keep one whole with `waybill topic set TOPIC --compact=false`, or "
-                          "allow it with --yes (over HTTP: allow_deletions)"}};
-}
-
 [[noreturn]] void refuse_risks(const std::vector<conversion_change>& risks, const char* state) {
   const auto& first = risks.front();
   throw client_error{
@@ -142,44 +111,47 @@ std::uint32_t cluster_version_of(const std::vector<node_info>& nodes) {
   return version;
 }
 
+std::optional<failure> why_too_old(const std::vector<node_info>& nodes) {
+  const auto version = cluster_version_of(nodes);
+  if (version == 0 || version >= cluster_version_0_3)
+    return std::nullopt;
+  return cluster_too_old("the cluster has", version);
+}
+
 versions_by_node running_versions(const std::vector<node_info>& nodes) {
   versions_by_node running;
   for (const auto& each : nodes)
     if (each.cluster_version != 0)
-      running[each.name] = {each.cluster_version, highest_version_of(each), each.format};
+      running[each.name] = {each.cluster_version, each.cluster_version_max, each.format};
   return running;
 }
 
 json finalize_cluster(admin_api& cluster, const finalize_options& options,
                       const audit_hooks& hooks) {
-  cluster.check_finalize(); // before an audit that may take long
   const auto nodes = cluster.list_nodes();
   const auto was = cluster_version_of(nodes);
+  if (auto why = why_too_old(nodes))
+    throw client_error{*std::move(why)};
+  cluster.check_finalize(); // before an audit that may take long
   const auto running = running_versions(nodes);
   const auto target = upgrade_target(running);
   finalized_cluster outcome{was, was, options.dry_run};
   // A node of an older release has checked only for its own version.
   if (auto obstacle = was < target ? finalize_obstacle(running, {}) : std::nullopt)
     throw client_error{*std::move(obstacle)};
-  const bool converts = std::max(was, target) >= cluster_version_0_3;
-  auto plan = converts ? read_policy_conversion(cluster) : policy_conversion{};
+  auto plan = read_policy_conversion(cluster);
   const bool asks = !options.dry_run && !options.allow_deletions;
   if (const auto risks = risks_of(plan, {});
       asks && !risks.empty() && !(options.confirm && options.confirm(risks)))
     refuse_risks(risks, "nothing was changed");
-  const bool compacts = was < cluster_version_0_3 && target >= cluster_version_0_3;
-  if (compacts)
-    accept_compaction(cluster, options, outcome.compacted_topics);
   std::optional<audit_verdict> verdict;
   if (was < target)
     outcome.audit = &verdict.emplace(audit_every_replica(cluster, hooks));
   if (was < target && !options.dry_run) {
-    if (compacts) // the audit may have taken long
-      accept_compaction(cluster, options, outcome.compacted_topics);
     cluster.finalize();
     outcome.cluster_version = target;
   }
-  if (converts && !options.dry_run) { // queues and policies may have come meanwhile
+  if (!options.dry_run) { // queues and policies may have come meanwhile
     const auto accepted = std::exchange(plan, read_policy_conversion(cluster));
     if (const auto risks = risks_of(plan, accepted); asks && !risks.empty())
       refuse_risks(risks, "the cluster is finalized, but no policy was converted");

@@ -61,8 +61,7 @@ auto atomic_commit::batches() const -> std::vector<batch_members> {
 }
 
 bool atomic_commit::is_needed(std::size_t settlements) const {
-  return scope_.all.sessions.node().has_version(cluster_version_0_3) &&
-         (scope_.incomplete || batches().size() + (has_acks() ? settlements : 0) > 1);
+  return scope_.incomplete || batches().size() + (has_acks() ? settlements : 0) > 1;
 }
 
 task<frontend::transaction_report> atomic_commit::attempt() {

@@ -26,7 +26,7 @@ bool may_give_a_way(const frame& what) {
 }
 
 /// RabbitMQ takes CR and LF out of the names in declarations, bindings and deletions. What exists
-/// under the exact name, as the API and older nodes can declare it, stays within reach.
+/// under the exact name, as the API or an older release has declared it, stays within reach.
 /// @param kept owns the names that `what` then points to
 void clean_names(const client_scope& client, method& what, std::list<std::string>& kept) {
   enum class kind : std::uint8_t { exchange, queue };

@@ -2,7 +2,6 @@
 // and whoever binds needs the grant to read the source.
 #include "net/amqp/declaring.hpp"
 
-#include "actors/rules/cluster_version.hpp"
 #include "storage/amqp/arguments.hpp"
 #include "storage/amqp/field_table.hpp"
 
@@ -24,10 +23,6 @@ task<verdict> declaring::create(exchange_record wish) {
                                                  "' contains reserved prefix '" +
                                                  wish.name.substr(0, wish.name.find('.')) + ".*'"};
   auto why = co_await client_.permit(need_of(need::kind::manage, wish.name));
-  if (!why && wish.routes == exchange_type::consistent_hash &&
-      !all_.sessions.node().has_version(cluster_version_0_2))
-    why = refusal{reply::precondition_failed,
-                  needs_version(cluster_version_0_2, "x-consistent-hash").detail};
   if (!why && wish.alternate && wish.alternate->empty())
     why = not_for_default();
   if (!why && wish.alternate == topics_exchange)
@@ -111,9 +106,6 @@ task<verdict> declaring::check_bound_topic(binding_change what) {
   auto why = co_await client_.permit(needed);
   if (why || !what.binds)
     co_return why;
-  if (!all_.sessions.node().has_version(cluster_version_0_2))
-    co_return refusal{reply::precondition_failed,
-                      needs_version(cluster_version_0_2, "a binding to a topic").detail};
   if (const auto queue = all_.view()->queue_of_topic(topic))
     co_return refusal{reply::precondition_failed,
                       "the topic " + topic + " holds " + named(*queue) + ": bind the queue"};

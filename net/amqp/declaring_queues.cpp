@@ -1,7 +1,6 @@
 // Queues: declared ones, and `TOPIC/GROUP`.
 #include "net/amqp/declaring.hpp"
 
-#include "actors/rules/cluster_version.hpp"
 #include "net/model/calls.hpp"
 #include "storage/amqp/arguments.hpp"
 #include "storage/amqp/field_table.hpp"
@@ -108,8 +107,7 @@ task<found_queue> declaring::find(std::string_view name, need::kind to, if_aband
 
 /// Dead letters, and the counting of attempts that leads to them, need a topic.
 bool declaring::belongs_in_memory(queue_record wish) const {
-  if (!wish.owner || !all_.settings.exclusive_in_memory ||
-      !all_.sessions.node().has_version(cluster_version_0_2))
+  if (!wish.owner || !all_.settings.exclusive_in_memory)
     return false;
   if (wish.name.starts_with(reply_prefix)) // no policy applies to it
     return true;
@@ -130,11 +128,8 @@ void declaring::generate_name(queue_record& wish, std::string_view prefix,
     wish.name.replace(prefix.size(), tag.size(), tag);
 }
 
-/// A node of release 0.2.0 knows no default type, and would refuse the next such declaration.
 verdict declaring::complete(queue_record& wish, const queue_record* existing) const {
   wish.in_memory = belongs_in_memory(wish);
-  if (!existing && !all_.sessions.node().has_version(cluster_version_0_3))
-    return std::nullopt;
   return add_default_type(wish, all_.view()->default_queue_type(wish.vhost), existing);
 }
 

@@ -197,10 +197,9 @@ private:
                                    static_cast<policy_target>(target - policy_target_names.begin()),
                                .priority = what.priority,
                                .definition = what.definition};
-    if (declares() && what.converts)
-      outcome = co_await all_.at_home(all_.vhosts.convert_policy(record));
-    else if (declares())
-      outcome = co_await all_.at_home(all_.vhosts.set_policy(record));
+    const auto expected = what.converts ? std::make_shared<const policy_record>(record) : nullptr;
+    if (declares())
+      outcome = co_await all_.at_home(all_.vhosts.set_policy(record, expected));
     else
       outcome = co_await all_.at_home(all_.vhosts.remove_policy(what.vhost, what.name));
     line->answered(outcome ? nullptr : &outcome.error());

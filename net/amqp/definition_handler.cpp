@@ -1,7 +1,6 @@
 // The list of definitions, and the life of a call.
 #include "net/amqp/definition_handler.hpp"
 
-#include "actors/rules/cluster_version.hpp"
 #include "net/amqp/definition_changes.hpp"
 #include "net/amqp/queue_restore.hpp"
 #include "net/amqp/scope.hpp"
@@ -23,7 +22,7 @@ result<model::amqp_definitions> definitions_in(const broker& all, freshness know
     return policy ? policy->name : std::string{};
   };
   model::amqp_definitions found;
-  found.gives_rabbitmq_rules = all.sessions.node().has_version(cluster_version_0_3);
+  found.gives_rabbitmq_rules = true; // the command of release 0.3.0 reads it
   for (const auto& [name, id] : view->vhosts())
     found.vhosts.push_back({name, view->default_queue_type(name)});
   for (const auto& [key, matcher] : view->policies()) {

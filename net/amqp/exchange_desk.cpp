@@ -113,7 +113,6 @@ std::string exchange_desk::key_in_view(const binding_record& what) const {
   return {};
 }
 
-/// A node of release 0.1.0 routes by sharded bindings, but could not remove them.
 task<result<void>> exchange_desk::bind(binding_record what) {
   const auto& view = records_.view();
   const auto most = bridge_.node().bounds().amqp.bindings_max;
@@ -122,8 +121,7 @@ task<result<void>> exchange_desk::bind(binding_record what) {
   while (key_in_view(what).empty()) {
     if (view.binding_count() >= most)
       co_return too_many("bindings", most);
-    const bool is_sharded = bridge_.node().has_version(cluster_version_0_2) &&
-                            view.binding_count() >= unsharded_bindings_max;
+    const bool is_sharded = view.binding_count() >= unsharded_bindings_max;
     const auto key = is_sharded ? sharded_key_of(what) : key_of(what);
     const auto written = co_await records_.write(key, to_text(what));
     if (!written)

@@ -154,7 +154,6 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
     return of->stays(letter.offset,
                      whose +
                          " routes them in a cycle, to a queue that has dead-lettered them before");
-  const auto spans = bridge_.node().has_version(cluster_version_0_2) ? spans_in_order : spans_of;
   auto by_binding = way.topics.empty() ? message_view{} : waiter->message.stored_by_binding();
   by_binding.headers.emplace_back(round_header, waiter->round);
   waiter->expect(way.queues.size());
@@ -166,11 +165,11 @@ void letter_forwarder::send(const queue_record& queue, const dead_letter& letter
     else if (!each->is_declared() && way.topics.contains(each->topic))
       out_.send(each, partition_in(way.topics.at(each->topic), by_binding.key, 0),
                 {std::make_shared<arrival>(waiter, each, out_.counts()), by_binding,
-                 spans(given, each->terms, delay)});
+                 spans_of(given, each->terms, delay)});
     else
       out_.send(each, partition,
                 {std::make_shared<arrival>(waiter, each, out_.counts()), content,
-                 spans(given, each->terms, delay)});
+                 spans_of(given, each->terms, delay)});
 }
 
 /// A letter stays if its topic is not found.

@@ -426,14 +426,12 @@ void publishing::start(const std::shared_ptr<publication>& what, const way& to,
   if (to.queues.empty())
     flush(); // its confirm follows its return, before that of the next message
   const auto delay = to.is_delayed ? delay_of(*what->given) : milliseconds{0};
-  const auto spans =
-      scope_.all.sessions.node().has_version(cluster_version_0_2) ? spans_in_order : spans_of;
   for (const auto& each : to.queues) {
     const bool is_bound = !each->is_declared() && to.topics.contains(each->topic);
     auto content = is_bound ? what->message.stored_by_binding() : what->message.stored();
     const auto partition =
         is_bound ? partition_in(to.topics.at(each->topic), content.key, turns_) : to.partition;
-    lane_message message{what, std::move(content), spans(*what->given, each->terms, delay),
+    lane_message message{what, std::move(content), spans_of(*what->given, each->terms, delay),
                          transaction != nullptr ? scope_.all.last_transaction : 0};
     if (transaction != nullptr)
       transaction->push_back({each, partition, std::move(message)});

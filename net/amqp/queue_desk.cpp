@@ -17,20 +17,6 @@ bool is_refused_with(const result<Answer>& answer, ec code) {
   return !answer && answer.error().code == code;
 }
 
-/// Release 0.1.0 would not read the record of such a queue, or would ignore what it asks.
-std::optional<failure> too_new_for(const frontend::node_services& node, const queue_terms& terms) {
-  if (node.has_version(cluster_version_0_2))
-    return std::nullopt;
-  if (terms.is_stream)
-    return needs_version(cluster_version_0_2, "a stream");
-  if (terms.priorities > 0 || terms.single_active)
-    return needs_version(cluster_version_0_2,
-                         "a queue with priorities or a single active consumer");
-  if (terms.max_length || terms.max_bytes || terms.fail_for > milliseconds{0})
-    return needs_version(cluster_version_0_2, "a queue with a length limit or x-waybill-fail-for");
-  return std::nullopt;
-}
-
 /// Only `policy_call` makes such a policy without being asked.
 bool was_queue(const group_policy& of) { return of.factor == 1.0 && of.jitter == 0.0; }
 
@@ -49,10 +35,8 @@ bool discards_backlog(const queue_record& queue, const group_view& of) {
 
 } // namespace
 
-/// A group that was set up below cluster version 10 still lacks `fail_for`.
-std::string applied_mark(const queue_record& queue, const frontend::node_services& node) {
-  return policy_digest(queue) + (node.has_version(cluster_version_0_2) ? "+" : "");
-}
+/// A stored mark without the `+` is that of a group which still lacks `fail_for`.
+std::string applied_mark(const queue_record& queue) { return policy_digest(queue) + "+"; }
 
 // ---- Owners -------------------------------------------------------------------------------------
 
@@ -149,16 +133,14 @@ model::any_request queue_desk::policy_call(const queue_record& queue) const {
     return model::erased(model::configure_group_request{queue.topic, queue.group, {}});
   if (queue.terms.is_stream)
     return model::erased(model::set_topic_request{queue.topic, stream_retention_of(queue.terms)});
-  auto change = group_update_of(queue.terms, bridge_.node().bounds());
-  if (!bridge_.node().has_version(cluster_version_0_2) && !queue.terms.fail_for)
-    change.fail_for.reset(); // `apply_policy` adds it later
+  const auto change = group_update_of(queue.terms, bridge_.node().bounds());
   return model::erased(model::configure_group_request{queue.topic, queue.group, change});
 }
 
 /// The record says first that it knows nothing, in case the policy is changed back after a crash.
 task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
   const failure changed{ec::timed_out, named(*queue) + " has changed meanwhile; try again"};
-  const auto wanted = applied_mark(*queue, bridge_.node());
+  const auto wanted = applied_mark(*queue);
   const bool ends_owing =
       queue->owed_below == queue_record::all_owed && !queue->terms.dead_letter_exchange;
   if ((queue->applied == wanted && !ends_owing) || queue->in_memory)
@@ -245,9 +227,6 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
       co_return queue;
     if (bridge_.on().now() >= until)
       break;
-    if (const auto why =
-            queue && queue->is_abandoned ? too_new_for(bridge_.node(), wish.terms) : std::nullopt)
-      co_return *why;
     if (queue) {
       auto step = queue->stage == queue_stage::ready ? replace_abandoned(queue, wish)
                                                      : finish(queue, maker);
@@ -279,8 +258,6 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
       continue;
     if (records_.view().find_vhost(wish.vhost) == entity_id{})
       co_return no_vhost(wish.vhost);
-    if (const auto why = too_new_for(bridge_.node(), wish.terms))
-      co_return *why;
     auto writing = wish.in_memory ? write_in_memory(wish)
                                   : records_.write(queue_key(wish.vhost, wish.name), to_text(wish),
                                                    write_wait::view);
@@ -343,7 +320,7 @@ task<result<void>> queue_desk::finish_creating(queue_ptr queue, topic_maker make
     (void)co_await forget(queue); // a refusal leaves nothing behind
   if (!made)
     co_return made.error();
-  const auto mark = applied_mark(*queue, bridge_.node());
+  const auto mark = applied_mark(*queue);
   const auto grouped = co_await persist(policy_call(*queue));
   if (!is_still_creating())
     co_return result<void>{};

@@ -18,8 +18,7 @@ void save_queue(const queue_record& queue, const std::vector<binding_record>& bi
                 topic_deletion& to);
 
 /// What `queue_record::applied` is once the queue's present policy is in effect.
-[[nodiscard]] std::string applied_mark(const queue_record& queue,
-                                       const frontend::node_services& node);
+[[nodiscard]] std::string applied_mark(const queue_record& queue);
 
 class queue_desk {
 public:

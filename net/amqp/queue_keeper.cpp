@@ -77,11 +77,6 @@ void queue_keeper::begin(const std::string& topic, charge& of) {
 
 void queue_keeper::tick() {
   const auto now = bridge_.on().now();
-  if (!std::exchange(had_version_0_2_, bridge_.node().has_version(cluster_version_0_2)) &&
-      had_version_0_2_)
-    for (const auto& [name, queue] : records_.view().queues())
-      if (queue->stage == queue_stage::ready)
-        look_at(queue->topic, now); // its group may have `fail_for` now
   std::erase_if(charges_, [](const auto& each) {
     return !each.second.due && !each.second.looking.is_running();
   });
@@ -201,7 +196,7 @@ task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
   else if (queue->owner)
     owner = co_await queues_.life_of(*queue->owner);
   // A policy's `expires` counts from when `apply_policy` has restarted the idle time.
-  const bool is_applied = !queue->policy || queue->applied == applied_mark(*queue, bridge_.node());
+  const bool is_applied = !queue->policy || queue->applied == applied_mark(*queue);
   auto span = is_applied ? queue->terms.expires : std::nullopt;
   if ((queue->auto_delete && queue->was_consumed) || owner == queue_desk::life::absent)
     span = earlier<milliseconds>(span, return_awaited);

@@ -48,7 +48,6 @@ private:
   queue_desk& queues_;
   letter_forwarder& letters_;
   std::map<std::string, charge> charges_; ///< by the topic of their queue
-  bool had_version_0_2_ = true;           ///< at the last tick
 };
 
 } // namespace waybill::amqp

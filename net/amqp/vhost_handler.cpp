@@ -1,7 +1,6 @@
 // Each host and each policy is one record. A write that meets another's looks at the view again.
 #include "net/amqp/vhost_handler.hpp"
 
-#include "actors/rules/cluster_version.hpp"
 #include "net/amqp/rules/deaths.hpp"
 #include "storage/amqp/arguments.hpp"
 #include "storage/amqp/field_table.hpp"
@@ -70,10 +69,6 @@ task<result<void>> vhost_handler::create(std::string name, std::string default_q
         default_queue_type.empty() ? view.default_queue_type(name) : default_queue_type;
     if (!is_new && wanted.default_queue_type == view.default_queue_type(name))
       co_return result<void>{};
-    if (!bridge_.node().has_version(cluster_version_0_2))
-      co_return needs_version(cluster_version_0_2, "a virtual host");
-    if (name == default_vhost && !bridge_.node().has_version(cluster_version_0_3))
-      co_return needs_version(cluster_version_0_3, "a default queue type for the virtual host /");
     if (is_new && view.vhosts().size() >= amqp_vhosts_max)
       co_return too_many_in_cluster("virtual hosts", amqp_vhosts_max);
     const auto written = co_await records_.write(vhost_key(name), to_text(wanted));
@@ -200,7 +195,7 @@ task<> vhost_handler::await_applied(std::string vhost) {
   queues_.tick(); // for this node's queues in memory
   const auto is_behind = [this](const queue_ptr& each) {
     return each->stage == queue_stage::ready && !each->in_memory &&
-           each->applied != applied_mark(*each, bridge_.node());
+           each->applied != applied_mark(*each);
   };
   const auto until = bridge_.on().now() + policy_awaited;
   while (bridge_.on().now() < until &&
@@ -208,28 +203,9 @@ task<> vhost_handler::await_applied(std::string vhost) {
     co_await bridge_.sleep(policy_checked_every);
 }
 
-task<result<void>> vhost_handler::set_policy(policy_record what) {
-  if (!bridge_.node().has_version(cluster_version_0_3))
-    what.rules = policy_rules::release_0_2;
-  co_return co_await store_policy(what, nullptr);
-}
-
-/// The command that has raised the version may come before the news of that.
-task<result<void>> vhost_handler::convert_policy(policy_record what) {
-  const auto until = bridge_.on().now() + policy_awaited;
-  while (!bridge_.node().has_version(cluster_version_0_3) && bridge_.on().now() < until)
-    co_await bridge_.sleep(policy_checked_every);
-  if (!bridge_.node().has_version(cluster_version_0_3))
-    co_return needs_version(cluster_version_0_3, "converting a policy");
-  const auto expected = std::make_shared<const policy_record>(what);
-  co_return co_await store_policy(what, expected);
-}
-
-task<result<void>> vhost_handler::store_policy(policy_record what, policy_ptr expected) {
+task<result<void>> vhost_handler::set_policy(policy_record what, policy_ptr expected) {
   if (const auto why = check_policy(what))
     co_return failure{ec::bad_argument, why->words};
-  if (!bridge_.node().has_version(cluster_version_0_2))
-    co_return needs_version(cluster_version_0_2, "a policy");
   const auto known = co_await records_.catch_up();
   if (known != freshness::fresh)
     co_return catalog::out_of_step();

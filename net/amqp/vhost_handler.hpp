@@ -16,21 +16,18 @@ public:
       : bridge_{over}, records_{records}, exchanges_{exchanges}, queues_{queues} {}
 
   /// @param default_queue_type empty: a host that exists keeps its own
-  /// @errors `bad_name`, `bad_argument`, `limit_reached`, `version_unsupported`
+  /// @errors `bad_name`, `bad_argument`, `limit_reached`
   [[nodiscard]] task<result<void>> create(std::string name, std::string default_queue_type);
   /// The host's record goes after its contents, so that nothing is left for a later host of that
   /// name. @errors `bad_argument`: it is `/`, or not empty
   [[nodiscard]] task<result<void>> remove(std::string name, vhost_removal how, std::string user);
-  /// These three also wait a few seconds for the leaders of the queues to apply the change.
-  /// @errors `bad_argument`, `not_found`, `limit_reached`, `version_unsupported`
-  [[nodiscard]] task<result<void>> set_policy(policy_record what);
+  /// These two also wait a few seconds for the leaders of the queues to apply the change.
+  /// @errors `bad_argument`, `not_found`, `limit_reached`
+  /// @param expected the record that it must replace, but for id and rules; null: any
+  [[nodiscard]] task<result<void>> set_policy(policy_record what, policy_ptr expected);
   [[nodiscard]] task<result<void>> remove_policy(std::string vhost, std::string name);
-  /// Gives a stored policy RabbitMQ's rules. It is refused unless it is still as `what` says.
-  [[nodiscard]] task<result<void>> convert_policy(policy_record what);
 
 private:
-  /// @param expected the record that it must replace, but for id and rules; null: any
-  [[nodiscard]] task<result<void>> store_policy(policy_record what, policy_ptr expected);
   /// @param changed as it will be; without a definition if it goes
   [[nodiscard]] task<result<void>> record_before_exchanges(policy_record changed);
   [[nodiscard]] task<result<void>> remove_record(std::string key);

@@ -33,18 +33,6 @@ void send_deletion(admin_api& api, const model::any_request& request, ec gone) {
     throw client_error{answer.error()};
 }
 
-/// A node without the permanent call has no trash, so its plain one does the same.
-template <class Permanent>
-void delete_permanently(admin_api& api, const Permanent& request, ec gone) {
-  try {
-    send_deletion(api, model::erased(request), gone);
-  } catch (const client_error& e) {
-    if (e.code() != ec::version_unsupported)
-      throw;
-    send_deletion(api, model::erased(request.plain), gone);
-  }
-}
-
 updated_user change_user(admin_api& api, model::change_user_request request) {
   // A negative duration must not turn into "for ever".
   if (auto& token = request.update.token; token && token->lasts < milliseconds{0})
@@ -162,7 +150,8 @@ void admin_api::delete_topic(const std::string& name) {
 void admin_api::delete_topic(const std::string& name, disposal how) {
   if (how == disposal::to_trash)
     return delete_topic(name);
-  delete_permanently(*this, model::delete_topic_permanently_request{{name}}, ec::unknown_topic);
+  send_deletion(*this, model::erased(model::delete_topic_permanently_request{{name}}),
+                ec::unknown_topic);
 }
 
 bool admin_api::close_if_empty(const std::string& topic, std::uint32_t partition) {
@@ -185,17 +174,7 @@ purged admin_api::purge_topic(const std::string& topic, std::uint32_t partition,
 // ---- Groups -------------------------------------------------------------------------------------
 
 std::vector<group_info> admin_api::list_groups(const std::string& topic) {
-  auto groups = ask(*this, model::list_groups_request{topic});
-  for (auto& each : groups) { // an older node tells none of these
-    each.policy.filter = each.policy.filter.value_or("");
-    each.policy.expires = each.policy.expires.value_or(milliseconds{0});
-    each.policy.overflow = each.policy.overflow.value_or(overflow_mode::refuse);
-    each.policy.priorities = each.policy.priorities.value_or(0);
-    each.policy.single_active = each.policy.single_active.value_or(false);
-    each.policy.fail_for = each.policy.fail_for.value_or(milliseconds{0});
-    each.policy.kind = each.policy.kind.value_or(group_kind::leases);
-  }
-  return groups;
+  return ask(*this, model::list_groups_request{topic});
 }
 
 void admin_api::set_group(const std::string& topic, const std::string& group,
@@ -227,8 +206,8 @@ void admin_api::delete_group(const std::string& topic, const std::string& group)
 void admin_api::delete_group(const std::string& topic, const std::string& group, disposal how) {
   if (how == disposal::to_trash)
     return delete_group(topic, group);
-  delete_permanently(*this, model::delete_group_permanently_request{{topic, group}},
-                     ec::unknown_group);
+  send_deletion(*this, model::erased(model::delete_group_permanently_request{{topic, group}}),
+                ec::unknown_group);
 }
 
 sought admin_api::seek_group(const std::string& topic, const std::string& group,
@@ -270,10 +249,7 @@ emptied_trash admin_api::empty_trash(const std::string& topic) {
 }
 
 std::vector<topic_info> admin_api::list_topics_with_trash() {
-  const auto answer = send(model::erased(model::list_all_topics_request{})).answer;
-  if (!answer && answer.error().code == ec::version_unsupported) // such a node has no trash
-    return list_topics();
-  return answer_as<std::vector<topic_info>>(answer_or_throw(answer));
+  return ask(*this, model::list_all_topics_request{});
 }
 
 // ---- Audits and traces --------------------------------------------------------------------------

@@ -3,6 +3,8 @@
 
 #include "net/client/wire_values.hpp"
 
+#include <algorithm>
+
 namespace waybill::client_parts {
 
 namespace {
@@ -69,7 +71,7 @@ void alarm_teller::answered(const key& which, std::uint64_t number,
         link_.timer().afterDelay(to_kj(tell_again)).then([self = shared_from_this()] {
           self->send();
         }));
-  if (why && why->code != ec::version_unsupported && !std::exchange(was_refused_, true))
+  if (why && !std::exchange(was_refused_, true))
     core_.log("the node did not accept the alarm " + which.second + ": " + why->detail);
   if (const auto found = untold_.find(which);
       found != untold_.end() && found->second.number == number)

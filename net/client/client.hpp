@@ -190,9 +190,9 @@ public:
   /// `partition_offline`.
   [[nodiscard]] std::vector<last_batch> last_batches() const;
   /// Per partition, as at the opening: a number that changes when the partition forgets this name,
-  /// and only then. 0: the partition was not open then, or the node is older than this call.
+  /// and only then. 0: the partition was not open then.
   [[nodiscard]] std::vector<std::uint64_t> known_since() const;
-  /// Another one if the topic is deleted and made again. 0: the node is older than this call.
+  /// Another one if the topic is deleted and made again.
   [[nodiscard]] std::uint64_t topic_id() const;
   /// For `send_numbered`: see `producer_options::follows_growth`. It never changes.
   [[nodiscard]] std::uint32_t partitions() const;
@@ -234,12 +234,10 @@ public:
   [[nodiscard]] const std::string& body() const noexcept { return body_; }
   [[nodiscard]] std::uint32_t attempt() const noexcept { return attempt_; } ///< 1: the first
   /// True if no consumer of the group can have had the message. A first attempt may lack this: the
-  /// message was given back, a seek opened it again, or an earlier leader may have sent it. An
-  /// older node never says so.
+  /// message was given back, a seek opened it again, or an earlier leader may have sent it.
   [[nodiscard]] bool is_first_delivery() const noexcept { return is_first_delivery_; }
   /// `log` and `place` name the message for good, which `id` does not: they stay the same over
-  /// redrives, and never come again after a restore or in a topic that is made again. The log is
-  /// empty if the node is older than this call.
+  /// redrives, and never come again after a restore or in a topic that is made again.
   [[nodiscard]] const std::string& log() const noexcept;
   [[nodiscard]] message_offset place() const noexcept { return place_; }
   /// True if the message was a dead letter. Only then did a node write its headers
@@ -280,7 +278,7 @@ struct consume_options {
   /// `subscribe` only: the node sends nothing ahead, and messages come by `consumer::take` alone.
   bool on_request = false;
   /// Nothing is pushed to another consumer of the group while this one is subscribed. Whichever of
-  /// two comes later gets `not_allowed`. Not with `on_request`. An older node passes over it.
+  /// two comes later gets `not_allowed`. Not with `on_request`.
   bool exclusive = false;
   /// `consume` only: while further messages are at hand, acks gather for so long, and until the
   /// handler returns next. The node then syncs less often, and more comes again after a crash.
@@ -370,7 +368,7 @@ public:
   void nack(const message& m, const std::string& reason,
             std::optional<milliseconds> delay = std::nullopt);
   /// The work failed, and always will: the message is a dead letter at once, whatever attempts are
-  /// left. An older node treats this call as a nack.
+  /// left.
   void bury(const message& m, const std::string& reason);
   void extend(const message& m, milliseconds lease = milliseconds{0});
   /// Keeps the message's lease alive until the message is settled.
@@ -438,7 +436,7 @@ public:
                    const consume_options& options = {});
   /// Publishes all of the messages or none, within the node's `net.batch-bytes-max`. After a lost
   /// answer it asks again, for the client's `call_timeout`. Threads may have a transaction each.
-  /// Refusals are results too: `version_unsupported` from an older or unfinalized cluster.
+  /// Refusals are results too.
   transaction_result publish_atomically(const std::vector<topic_message>& outputs);
   /// Decides what producers have left undecided: lists the transactions of a producer group again
   /// and again, asks `checker` about each in the caller's thread, and sends its answers. Several

@@ -63,22 +63,16 @@ using ack_response = kj::Own<wire::SettleOutcome::Reader>;
 kj::Promise<ack_response> call_ack(wire::Subscription::Client to,
                                    const call_stream::remote& streamed, std::uint32_t partition,
                                    const std::vector<offset_range>& ranges) {
-  const auto fill = [&](auto&& params) {
-    params.setPartition(partition);
-    client_parts::write_ranges(params.initRanges(static_cast<unsigned>(ranges.size())), ranges);
+  auto fill = [&](wire::StreamFrame::Builder frame) {
+    auto ack = frame.initAck();
+    ack.setPartition(partition);
+    client_parts::write_ranges(ack.initRanges(static_cast<unsigned>(ranges.size())), ranges);
   };
-  if (streamed) // the call holds the subscription until it is answered
-    return streamed
-        .call(2 * ranges.size() + 4,
-              [&](wire::StreamFrame::Builder frame) { fill(frame.initAck()); })
-        .then([to](call_stream::response&& got) {
-          const auto outcome = got->getSettled();
-          return kj::attachVal(outcome, kj::mv(got));
-        });
-  auto request = to.ackRequest();
-  fill(request);
-  return request.send().then(
-      [](auto&& got) { return kj::attachVal(got.getOutcome(), kj::mv(got)); });
+  // The call holds the subscription until it is answered.
+  return streamed.call(2 * ranges.size() + 4, fill).then([to](call_stream::response&& got) {
+    const auto outcome = got->getSettled();
+    return kj::attachVal(outcome, kj::mv(got));
+  });
 }
 
 } // namespace

@@ -235,6 +235,8 @@ void consumer::impl::subscribed(wire::SubscribeOutcome::Reader outcome) {
     return;
   }
   const auto ok = outcome.getOk();
+  if (ok.getStreamTarget() == 0)
+    return subscription_refused(client_parts::node_too_old(), false);
   subscription_ = ok.getSubscription();
   streamed_.id = ok.getStreamTarget();
   partitions_ = ok.getPartitions();

@@ -44,8 +44,7 @@ node_limits sane(wire::Limits::Reader told) {
   limits.batch_messages_max = within(told.getBatchMessagesMax(), 1, 1'000'000);
   limits.in_flight_max = within(told.getInFlightMax(), 1, 1'000'000);
   limits.remembered_batches = within(told.getRememberedBatches(), 1, 1'000'000);
-  if (const auto bytes = told.getConnectionBytesMax(); bytes > 0) // else an older node's
-    limits.connection_bytes_max = bytes;
+  limits.connection_bytes_max = told.getConnectionBytesMax();
   return limits;
 }
 
@@ -289,16 +288,12 @@ void link::look_for_signs() {
 void link::probe() {
   probing_ = true;
   silent_for_ = {};
-  const auto answered = [this](std::uint64_t number) {
-    if (is_up() && session_->number == number)
-      heard();
-  };
   tasks_.add(session_->session.pingRequest().send().ignoreResult().then(
-      [answered, number = session_->number] { answered(number); },
-      [answered, number = session_->number](kj::Exception&& e) {
-        if (!is_disconnect(e)) // a disconnect is reported elsewhere
-          answered(number);    // an older node: it does not know the call, but it is there
-      }));
+      [this, number = session_->number] {
+        if (is_up() && session_->number == number)
+          heard();
+      },
+      [](kj::Exception&&) {})); // a disconnect is reported elsewhere
 }
 
 } // namespace waybill::client_parts

@@ -30,15 +30,8 @@ std::vector<known_node> read_known(wire::NodesOutcome::Reader outcome) {
 } // namespace
 
 kj::Promise<std::vector<known_node>> find_nodes(wire::Session::Client session) {
-  using answer = kj::Promise<std::vector<known_node>>;
   return session.findNodesRequest().send().then(
-      [](auto&& response) -> answer { return read_known(response.getOutcome()); },
-      [session](kj::Exception&& e) mutable -> answer {
-        if (e.getType() != kj::Exception::Type::UNIMPLEMENTED)
-          return kj::mv(e);
-        return session.listNodesRequest().send().then( // an older node
-            [](auto&& response) { return read_known(response.getOutcome()); });
-      });
+      [](auto&& response) { return read_known(response.getOutcome()); });
 }
 
 /// Belongs to a candidate's link, and so never outlives the candidate.

@@ -31,7 +31,7 @@ void producer::impl::add_lanes(std::uint32_t count) {
 
 /// Under the lock, at the first opening.
 void producer::impl::pin_count(wire::OpenProducerOutcome::Ok::Reader ok) {
-  first_count_ = ok.getFirstCount() > 0 ? ok.getFirstCount() : counts_.back();
+  first_count_ = ok.getFirstCount();
   if (first_count_ >= counts_.back() || options_.follows_growth)
     return;
   has_pinned_count_ = ok.getPinned() > 0;

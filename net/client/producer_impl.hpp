@@ -100,7 +100,6 @@ private:
     std::size_t calls = 0;   ///< batches without an answer
     std::size_t decision_calls = 0;
     std::string address{}; ///< of a single node
-    bool is_older = false; ///< this session's node lacks `openProducerWithin`
   };
   using way_handle = std::shared_ptr<way>;
 
@@ -286,10 +285,7 @@ private:
   void open_lanes(steady_time now);
   [[nodiscard]] bool is_too_late(std::uint32_t partition);
   void ask_to_open(opening what);
-  void open_at_older_node(const std::shared_ptr<const opening>& asked);
-  template <class Request>
-  void send_opening(Request request, const std::shared_ptr<const opening>& asked,
-                    milliseconds timeout);
+  void send_opening(const std::shared_ptr<const opening>& asked);
   [[nodiscard]] bool is_awaited(const opening& asked) const;
   void opened(const opening& asked, wire::OpenProducerOutcome::Reader outcome);
   void open_again(const opening& asked);

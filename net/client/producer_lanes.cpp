@@ -6,8 +6,6 @@
 #include "net/client/wire_values.hpp"
 #include "storage/model/assert.hpp"
 
-#include <kj/debug.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -37,8 +35,7 @@ milliseconds gather_max(const producer_options& o) {
   return std::max({o.linger, milliseconds{10}, o.retry.delivery_timeout / 100});
 }
 
-template <class Params>
-void write_batch(Params& to, const outgoing_batch& b, std::size_t size) {
+void write_batch(wire::StreamedBatch::Builder to, const outgoing_batch& b, std::size_t size) {
   to.setPartition(b.partition);
   to.setRoutedBy(b.routed_by);
   to.setNumber(b.number.value);
@@ -256,39 +253,20 @@ void producer::impl::send(lane& l, std::size_t at, steady_time now) {
   ++b->open_ends;
   ++l.over->calls;
   const auto size = b->compressed ? b->compressed->size() : client_parts::encoded_bytes(*b);
-  const capnp::MessageSize hint{size / sizeof(capnp::word) + 32, 1};
   *l.over->net->load() += size;
   // The call holds the opening, so that it is answered even if the lane moves.
   auto sent = std::make_shared<sent_batch>(sent_batch{
       shared_from_this(), b, b->current_send, l.over, l.over->net->load(), size, *l.holder});
-  const auto call = [&](auto request) {
-    write_batch(request, *b, size);
-    auto checked = request.send().then([](auto response) {
-      if (!response.hasOutcome())
-        kj::throwFatalException(KJ_EXCEPTION(FAILED, "the call has ended without an outcome"));
-      static_cast<void>(response.getOutcome()); // throws if it is malformed
-      return response;
-    });
-    core_->net()->tasks().add(checked.then(
-        [sent](auto&& response) { sent->by->call_ended(*sent, response.getOutcome(), nullptr); },
-        [sent](kj::Exception&& e) { sent->by->call_ended(*sent, {}, &e); }));
-  };
-  auto write_frame = [&](wire::StreamFrame::Builder frame) {
-    auto params = b->transactions.empty() ? frame.initPublish() : frame.initPrepare();
-    write_batch(params, *b, size);
-  };
-  if (l.streamed)
-    l.streamed.call(hint.wordCount, write_frame,
-                    [sent](wire::StreamFrame::Reader frame, const kj::Exception* failure) {
-                      sent->by->call_ended(*sent,
-                                           failure != nullptr ? wire::PublishOutcome::Reader{}
-                                                              : frame.getConfirm(),
-                                           failure);
-                    });
-  else if (b->transactions.empty())
-    call(l.holder->publishRequest(hint));
-  else
-    call(l.holder->prepareRequest(hint));
+  l.streamed.call(
+      size / sizeof(capnp::word) + 32,
+      [&](wire::StreamFrame::Builder frame) {
+        write_batch(b->transactions.empty() ? frame.initPublish() : frame.initPrepare(), *b, size);
+      },
+      [sent](wire::StreamFrame::Reader frame, const kj::Exception* failure) {
+        sent->by->call_ended(
+            *sent, failure != nullptr ? wire::PublishOutcome::Reader{} : frame.getConfirm(),
+            failure);
+      });
 }
 
 void producer::impl::call_ended(const sent_batch& sent, wire::PublishOutcome::Reader outcome,
@@ -301,8 +279,7 @@ void producer::impl::call_ended(const sent_batch& sent, wire::PublishOutcome::Re
   if (failure == nullptr) {
     answered(sent.batch, sent.send_id, outcome);
   } else if (!sent.batch->is_settled && sent.send_id == sent.batch->current_send) {
-    const auto why = client_parts::to_failure(*failure);
-    turned_down(sent.batch, why, why.code != ec::version_unsupported);
+    turned_down(sent.batch, client_parts::to_failure(*failure), true);
   }
   pump_soon();
 }

@@ -22,8 +22,6 @@ constexpr std::uint32_t partitions_max = 100'000; ///< more than any node has: n
 constexpr std::uint64_t number_max = 1ull << 62;
 constexpr std::chrono::minutes gave_up_stays{15};
 constexpr milliseconds wait_told_max{60'000};
-/// A node without `openProducerWithin` waits three seconds for a blocked partition.
-constexpr milliseconds older_node_answers_within{4'000};
 
 /// The caller gets the list once: each time counts all of it against the reader's limit.
 std::uint64_t since_in(capnp::List<std::uint64_t>::Reader all, std::uint32_t partition) {
@@ -90,9 +88,10 @@ void producer::impl::ask_to_open(opening what) {
     first_opening_.under_way = what.id;
   for (const auto& [partition, confirmed] : what.lanes)
     lanes_[partition].opening.under_way = what.id;
-  const auto asked = std::make_shared<const opening>(std::move(what));
-  if (asked->over->is_older)
-    return open_at_older_node(asked);
+  send_opening(std::make_shared<const opening>(std::move(what)));
+}
+
+void producer::impl::send_opening(const std::shared_ptr<const opening>& asked) {
   // A blocked partition must leave the others most of each timeout.
   const auto& retry = options_.retry;
   const auto shortest = std::min(
@@ -100,19 +99,6 @@ void producer::impl::ask_to_open(opening what) {
   auto request = asked->over->net->session().openProducerWithinRequest();
   request.setWaitMs(static_cast<std::uint32_t>(shortest.count() / 3));
   request.setKnowsGrowth(true);
-  send_opening(kj::mv(request), asked, retry.attempt_timeout);
-}
-
-void producer::impl::open_at_older_node(const std::shared_ptr<const opening>& asked) {
-  asked->over->is_older = true;
-  const auto least = asked->lanes.empty() ? older_node_answers_within : milliseconds{0};
-  send_opening(asked->over->net->session().openProducerRequest(), asked,
-               std::max(options_.retry.attempt_timeout, least));
-}
-
-template <class Request>
-void producer::impl::send_opening(Request request, const std::shared_ptr<const opening>& asked,
-                                  milliseconds timeout) {
   request.setTopic(topic_);
   request.setName(options_.name);
   request.setInstance(instance_);
@@ -124,19 +110,13 @@ void producer::impl::send_opening(Request request, const std::shared_ptr<const o
   for (const auto& [partition, confirmed] : asked->lanes)
     partitions.set(at++, partition);
   const auto threw = [self = shared_from_this(), asked](kj::Exception&& e) {
-    constexpr bool is_newer =
-        std::is_same_v<typename Request::Builds, wire::Session::OpenProducerWithinParams>;
-    if (!self->is_awaited(*asked))
-      return;
-    if (is_newer && e.getType() == kj::Exception::Type::UNIMPLEMENTED && asked->over->is_up() &&
-        self->core_->net())
-      self->open_at_older_node(asked);
-    else
-      self->open_refused(*asked, client_parts::to_failure(e), true);
+    const auto why = client_parts::to_failure(e);
+    if (self->is_awaited(*asked))
+      self->open_refused(*asked, why, why.code != ec::version_unsupported);
   };
   auto* net = core_->net();
   net->tasks().add(net->timer()
-                       .timeoutAfter(client_parts::to_kj(timeout), request.send())
+                       .timeoutAfter(client_parts::to_kj(retry.attempt_timeout), request.send())
                        .then(
                            [self = shared_from_this(), asked](auto&& response) {
                              asked->over->heard();
@@ -180,6 +160,8 @@ void producer::impl::opened(const opening& asked, wire::OpenProducerOutcome::Rea
     return;
   }
   const auto ok = outcome.getOk();
+  if (ok.getFirstCount() == 0) // every node since 0.3.0 tells it, and takes frames
+    return open_refused(asked, client_parts::node_too_old(), false);
   const auto last = ok.getLast();
   bool is_sane = last.size() > 0 && last.size() <= partitions_max &&
                  (!is_ready_ || last.size() >= first_count_) &&

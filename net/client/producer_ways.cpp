@@ -22,7 +22,6 @@ constexpr milliseconds find_pause_searching{1'000};
 } // namespace
 
 void producer::impl::way::session_up() {
-  is_older = false;
   if (const auto producer = owner.lock())
     producer->way_up(*this);
 }

@@ -11,6 +11,11 @@ wire_failure to_failure(wire::Error::Reader error) {
   return {wire::read_error(error), error.getRetry()};
 }
 
+failure node_too_old() {
+  return {ec::version_unsupported,
+          "the node runs an older version, which does not support this call: upgrade it"};
+}
+
 failure to_failure(const kj::Exception& e) {
   const auto text = plain_words(e.getDescription().cStr());
   if (is_disconnect(e))
@@ -19,8 +24,7 @@ failure to_failure(const kj::Exception& e) {
     return {ec::timed_out,
             "the node did not respond in time" + (text == "no answer in time" ? "" : ": " + text)};
   if (e.getType() == kj::Exception::Type::UNIMPLEMENTED)
-    return {ec::version_unsupported,
-            "the node runs an older version, which does not support this call: upgrade it"};
+    return node_too_old();
   return {ec::internal, "the node failed in this call: " + text};
 }
 

@@ -20,6 +20,8 @@ struct wire_failure {
 };
 
 [[nodiscard]] wire_failure to_failure(wire::Error::Reader error);
+/// `version_unsupported`, for a node that lacks what this library needs.
+[[nodiscard]] failure node_too_old();
 /// An exception of a call: the connection's or the peer's fault.
 [[nodiscard]] failure to_failure(const kj::Exception& e);
 [[nodiscard]] bool is_disconnect(const kj::Exception& e);

@@ -82,10 +82,6 @@ std::optional<done_range> range_of(session& db, const inbox_record& record) {
 } // namespace
 
 inbox_record record_of(const std::string& group, const message& m) {
-  if (m.log().empty())
-    throw client_error{
-        {ec::version_unsupported, "the node does not report the original offset of " + m.id() +
-                                      ", which an inbox needs: upgrade the node"}};
   return {group, m.log(), m.place()};
 }
 

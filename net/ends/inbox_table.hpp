@@ -15,7 +15,6 @@ struct inbox_record {
   /// `LOG/PLACE`: the same for every delivery, also after a redrive.
   [[nodiscard]] std::string id() const { return log + '/' + std::to_string(place.value); }
 };
-/// @throws client_error `version_unsupported`: the node is too old to say where the message stood
 [[nodiscard]] inbox_record record_of(const std::string& group, const message& m);
 
 /// True only when the record is on the disk, even if its writer did not sync. So the message may be

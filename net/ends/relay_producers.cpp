@@ -36,8 +36,6 @@ result<opened_topic> facts_of(const producer& opened) {
   const auto since = opened.known_since();
   opened_topic facts{
       topic_id{opened.topic_id()}, {}, opened.partitioner(), opened.first_partitions()};
-  if (facts.id == topic_id{})
-    return failure{ec::version_unsupported, "the node is too old for an outbox: upgrade it"};
   for (std::size_t p = 0; p < last.size(); ++p)
     facts.partitions.push_back({last[p].is_known && since.at(p) != 0, last[p].number, since.at(p)});
   return facts;

@@ -2,7 +2,6 @@
 #include "net/frontend/home_client.hpp"
 
 #include "actors/admin/protocol_requests.hpp"
-#include "actors/rules/cluster_version.hpp"
 #include "net/model/calls.hpp"
 #include "storage/model/assert.hpp"
 
@@ -25,8 +24,6 @@ pending<result<resolved_ptr>> home_client::resolve() {
 task<result<resolved_ptr>> home_client::topic(if_missing then) {
   if (recent_ && loop_.now() < recent_until_)
     co_return recent_;
-  if (!loop_.node().has_version(cluster_version_0_3))
-    co_return needs_version(cluster_version_0_3, "a transaction");
   auto found = co_await resolve();
   if (!found && found.error().code == ec::unknown_topic && then == if_missing::create) {
     const std::string name{transactions_topic};

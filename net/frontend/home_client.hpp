@@ -13,7 +13,7 @@ public:
 
   enum class if_missing : std::uint8_t { create, fail };
   /// The topic of the homes, as of a moment ago.
-  /// @errors `version_unsupported`; with `fail`, `unknown_topic`; those of a creation
+  /// @errors with `fail`, `unknown_topic`; those of a creation
   [[nodiscard]] task<result<resolved_ptr>> topic(if_missing then);
   /// Without a name, any home with a leader will do, and those of this node come first.
   [[nodiscard]] partition_id choose(const resolved_topic& homes, std::string_view name);

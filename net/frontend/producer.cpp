@@ -6,7 +6,7 @@
 #include "net/frontend/client_context.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "storage/model/compression.hpp"
-#include "storage/model/older_peers.hpp"
+#include "storage/model/peer_failure.hpp"
 #include "storage/model/request_names.hpp"
 
 namespace waybill::frontend {
@@ -41,7 +41,7 @@ session::reply producer::reply_to(callback<result<publish_outcome>>&& then,
   return [this, then = std::move(then), not_before](session_answer&& answer) {
     auto* const outcome = std::get_if<publish_outcome>(&answer);
     auto told = outcome ? result<publish_outcome>{std::move(*outcome)}
-                        : for_older_peers(std::get<failure>(answer));
+                        : with_truthful_code(std::get<failure>(answer));
     auto& on = client_->on();
     if (not_before == milliseconds{} || not_before <= on.now())
       return then(std::move(told));

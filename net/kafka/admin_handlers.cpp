@@ -119,10 +119,6 @@ std::int32_t topic_operations(const frontend::client_context& client, const std:
 
 status check_changes(const exchange& call, const resource& topic) {
   for (const auto& each : topic.changes) {
-    // An older node would take the records' timestamps for headers.
-    if (each.name == "message.timestamp.type" && each.value == "LogAppendTime" &&
-        !call.client.node().has_version(cluster_version_0_3))
-      return {error::invalid_config, needs_version(cluster_version_0_3, "LogAppendTime").detail};
     if (each.name == "max.message.bytes" && each.value &&
         each.what == config_change::operation::set &&
         call.gateway.options.enforces_max_message_bytes &&

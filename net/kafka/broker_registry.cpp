@@ -73,9 +73,7 @@ broker_registry::partitions_of(const resolved_topic& topic,
     if (const auto leader = std::ranges::find(listed, place.node, &broker_info::node);
         place.has_leader && leader != listed.end()) {
       told.leader = leader->id;
-      // A client would take an older node's answer, which has none, for outdated.
-      if (home_.node().has_version(cluster_version_0_3))
-        told.leader_epoch = leader_epoch_of(place.leading);
+      told.leader_epoch = leader_epoch_of(place.leading);
     }
     const auto found = replicas_.find(partition_key({topic.id, number}));
     auto nodes = found == replicas_.end() ? replica_nodes{} : found->second;
@@ -253,8 +251,7 @@ void broker_registry::start_update() {
   const auto* const entered = table_.find(self_.node);
   const bool is_current = entered && entered->process == own_process() &&
                           entered->has_unknown_replicas == !unknown_replicas_.empty();
-  if (updating_.is_running() || !is_listed_ || !home_.node().has_version(cluster_version_0_2) ||
-      (is_current && !needs_producer_ids()))
+  if (updating_.is_running() || !is_listed_ || (is_current && !needs_producer_ids()))
     return;
   updating_ = update();
   updating_.start();

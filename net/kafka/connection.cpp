@@ -133,10 +133,6 @@ kj::Promise<void> connection::read_rest(std::size_t size) {
 bool connection::check_next(std::size_t size) {
   const auto& node = on().node();
   const bool is_opening = next_.kind() == api_kind::opening;
-  if (!node.has_version(cluster_version_0_2)) {
-    log_refusal(needs_version(cluster_version_0_2, "Kafka's protocol").detail);
-    return false;
-  }
   if (gateway_.brokers.is_cut_off() && !is_served_when_cut_off(next_.header)) {
     log_refusal("this node cannot reach most other nodes, so Kafka's clients have to use those");
     return false;

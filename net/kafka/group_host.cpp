@@ -48,8 +48,7 @@ error group_host::admit(const group_call& call, group_ptr& group) {
   if (brokers_.is_cut_off())
     return error::not_coordinator;
   // A rebalance could not be recorded, and would stop the members that still work.
-  if (!node_.has_version(cluster_version_0_2) ||
-      (!node_.is_coordinator_up() && (call.what == join || call.what == leave)))
+  if (!node_.is_coordinator_up() && (call.what == join || call.what == leave))
     return error::coordinator_not_available;
   const auto& from = call.member.from;
   const bool commits = call.what == commit || call.what == hold;

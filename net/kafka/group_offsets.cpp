@@ -99,8 +99,6 @@ frontend::task<bool> group_handler::admit_positions(requested_group& group, grou
     for (auto& each : topic.partitions)
       if (each.metadata.size() > commit_metadata_bytes_max)
         each.code = error::offset_metadata_too_large;
-      else if (each.offset < 0 && !client_.node().has_version(cluster_version_0_3))
-        each.code = error::offset_out_of_range; // an older leader would acknowledge everything
   co_await check_partitions(group, need::kind::consume);
   for (auto& topic : group.topics)
     if (const auto why = refusal_of_queue_group(client_.on(), topic.name, group.id)) {

@@ -201,8 +201,7 @@ frontend::task<> group_host::store(group_ptr group) {
     state.member_counts = count_members(state);
     if (state.phase == group_phase::stable && !group->withheld.empty())
       state.phase = group_phase::preparing; // the next coordinator does not know what is withheld
-    const auto value =
-        node_.has_version(cluster_version_0_3) ? encode_group(state) : encode_plain_group(state);
+    const auto value = encode_group(state);
     const auto asked = reads ? metadata_.ask({.key = group->key, .timeout = group_record_timeout})
                              : put(group->key, {group->stored.version, value});
     auto answer = co_await asked;

@@ -143,7 +143,6 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
   // The members may have left before a partition had a leader again.
   const bool ensures = what == kind::detach && has_position && group->ended == error::none &&
                        group->rules->state().protocol_type == consumer_protocol &&
-                       node_.has_version(cluster_version_0_3) &&
                        !std::ranges::all_of(results, has_offset);
   if (ensures) {
     const auto holder = std::ranges::find_if(results, has_offset) - results.begin();
@@ -241,8 +240,7 @@ bool group_host::is_crowded() const { return known_.size() > node_.bounds().kafk
 bool group_host::may_lie_dormant(const owned_group& group) const {
   const auto& state = group.rules->state();
   const auto idle = home_.now() - group.used_at;
-  if (!state.members.empty() || idle < crowded_record_duration || !group.is_stored() ||
-      !node_.has_version(cluster_version_0_3))
+  if (!state.members.empty() || idle < crowded_record_duration || !group.is_stored())
     return false;
   if (!is_crowded() && (idle < unused_record_duration ||
                         node_.bounds().kafka.group_expiry.count() > 0 || !is_valid_name(group.id) ||

@@ -73,7 +73,7 @@ struct declare_amqp_request {
   WAYBILL_ANSWERED_BY(none);
   amqp_definitions definitions;
 };
-/// The same, with the fields that a node of release 0.2.0 would ignore.
+/// The same, with a virtual host's default queue type and a policy's `converts`.
 struct declare_amqp_with_request {
   WAYBILL_ANSWERED_BY(none);
   amqp_definitions definitions;

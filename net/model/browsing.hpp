@@ -28,7 +28,7 @@ struct browsed_message {
   transaction_state transaction = transaction_state::committed;
   /// Why the filter cannot be evaluated for this message, which is shown for that reason.
   std::string filter_error{};
-  log_position entry{}; ///< as in its receipt; index 0: the node is too old to tell
+  log_position entry{}; ///< as in its receipt
 };
 
 /// Messages of a partition that the log does not have any more.

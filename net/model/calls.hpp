@@ -422,7 +422,7 @@ struct empty_trash_request {
 struct list_all_topics_request {
   WAYBILL_ANSWERED_BY(std::vector<topic_info>);
 };
-// Each of the following has a method of its own, because an older node would ignore a parameter.
+// Each of the following extends a plain request, and has a method of its own.
 struct create_topic_with_trash_request {
   WAYBILL_ANSWERED_BY(create_topic_with_request::answer);
   create_topic_with_request plain;

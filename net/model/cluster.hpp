@@ -27,13 +27,13 @@ struct node_info {
   std::string rack;
   wall_time started{};
   bool reachable = false;            ///< from the node that was asked
-  std::string release{};             ///< such as `0.2.0`; empty: not known
+  std::string release{};             ///< such as `0.3.0`; empty: not known
   std::uint32_t cluster_version = 0; ///< as far as that node knows; 0: not known
   std::uint32_t format = 0;          ///< of its data directory; 0: not known
-  /// The highest that its release can run; 0: not known, or a node before 0.3.0 was asked.
+  /// The highest that its release can run; 0: not known.
   std::uint32_t cluster_version_max = 0;
   /// `active`; `draining`: it gets no new replicas; `removed`: it is listed only while it runs.
-  /// Empty: not known, or a node before 0.3.0 was asked.
+  /// Empty: not known.
   std::string membership{};
   [[nodiscard]] bool is_leaving() const { return !membership.empty() && membership != "active"; }
 };
@@ -74,7 +74,7 @@ struct adopted_topic_info {
 struct adoption_info {
   std::vector<adopted_topic_info> topics;
   std::vector<std::string> silent; ///< nodes that did not say which copies they have
-  std::uint64_t plan = 0;          ///< identifies this plan; 0: an older node
+  std::uint64_t plan = 0;          ///< identifies this plan
   bool is_other = false;           ///< the plan differs from the one shown: nothing was done
 };
 /// News of an alarm: that it was raised, or that it is over.

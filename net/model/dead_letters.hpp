@@ -17,7 +17,7 @@ struct dead_letter_info {
   std::uint32_t attempts = 0;
   std::string why, reason, consumer;
   wall_time first_delivered{}, published{}, died{};
-  std::string key; ///< an older node sends the key only with the body
+  std::string key;
   std::vector<std::pair<std::string, std::string>> headers; ///< empty unless bodies are asked for
   std::string body;                                         ///< likewise
   std::uint32_t bytes = 0;                                  ///< of key, headers and body

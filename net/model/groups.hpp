@@ -55,7 +55,6 @@ struct group_partition_info {
   std::uint64_t unexamined = 0;  ///< of `ready`: the filter has not seen them yet
   /// Where Kafka's consumers continue; none: they have not committed an offset.
   std::optional<message_offset> committed{};
-  // Both are 0 from a node before 0.3.0.
   std::uint64_t skipped_ever = 0; ///< by seeks and purges, also those that have come back
   std::uint64_t reopened = 0;     ///< no longer settled after seeks backwards, ever
 };

@@ -100,7 +100,7 @@ struct topic_info {
   bool local = false;         ///< confirmed once the leader alone has a message
   std::vector<partition_info> partitions;
   std::uint32_t replicas = 0;           ///< wanted per partition; 0: not known, for an older topic
-  std::vector<group_backlog> backlog{}; ///< by name; empty from an older node
+  std::vector<group_backlog> backlog{}; ///< by name
   /// The AMQP queue whose messages it holds, and its virtual host. Both are empty unless the queue
   /// has another name than the topic.
   std::string queue{}, vhost{};

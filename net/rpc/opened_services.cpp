@@ -353,7 +353,7 @@ private:
     auto request = receiver_.leasesEndedRequest();
     request.setPartition(partition);
     calls_.add(request.send().ignoreResult().catch_([](kj::Exception&& e) {
-      if (e.getType() != kj::Exception::Type::UNIMPLEMENTED) // an older client works on in vain
+      if (e.getType() != kj::Exception::Type::UNIMPLEMENTED) // a client need not take this call
         kj::throwFatalException(kj::mv(e));
     }));
   }

@@ -6,8 +6,8 @@ resources: [namespace.yaml, zookeeper.yaml, waybill.yaml]
 
 # No image is published: name the registry that you have pushed yours to.
 images:
-  - {name: waybill, newName: registry.example.org/waybill, newTag: 0.3.0}
-  - {name: waybill-zookeeper, newName: registry.example.org/waybill-zookeeper, newTag: 0.3.0}
+  - {name: waybill, newName: registry.example.org/waybill, newTag: 0.4.0}
+  - {name: waybill-zookeeper, newName: registry.example.org/waybill-zookeeper, newTag: 0.4.0}
 
 # Without certs/ca.key, which must stay out of the cluster.
 secretGenerator:

@@ -78,14 +78,6 @@ name_pattern pattern_of(const policy_record& policy) {
                                                 : compile_pattern_of_0_2(policy.pattern);
 }
 
-std::string objection_to_pattern(const policy_record& policy) {
-  if (policy.rules == policy_rules::release_0_2 && compile_pattern(policy.pattern))
-    return "this pattern needs cluster version 11: upgrade every node, then run `waybill cluster "
-           "finalize`";
-  return "the pattern is not a valid regular expression; check its brackets, and put a backslash "
-         "before a character such as ( or * to match it";
-}
-
 bool is_queue_policy_key(std::string_view key) {
   return std::ranges::find(queue_policy_keys, key) != queue_policy_keys.end();
 }
@@ -156,7 +148,8 @@ verdict check_policy(const policy_record& what) {
   if (what.pattern.size() > pattern_bytes_max)
     return refused("give a pattern of at most 1,024 bytes");
   if (!pattern_of(what))
-    return refused(objection_to_pattern(what));
+    return refused("the pattern is not a valid regular expression; check its brackets, and put a "
+                   "backslash before a character such as ( or * to match it");
   if (what.definition.empty() || what.definition.size() > arguments_bytes_max ||
       !is_table(what.definition))
     return refused("give a definition with at least one key, and of at most 16 KiB");

@@ -61,32 +61,6 @@ std::string pack(const std::string& members) {
   return packed.size() <= packed_members_bytes_max ? packed : std::string{};
 }
 
-std::string encode_record(const group_state& state, std::size_t plain_bytes_max) {
-  std::string record;
-  byte_writer out{record};
-  out.u8(group_record_version);
-  for (const auto* each :
-       {&state.id, &state.protocol_type, &state.owner, &state.protocol, &state.leader})
-    out.text(*each);
-  out.u64(state.fence);
-  out.u8(static_cast<std::uint8_t>(state.phase));
-  out.u32(static_cast<std::uint32_t>(state.generation));
-  out.varint(state.topics.size());
-  for (const auto& each : state.topics)
-    out.text(each);
-  const auto members = encode_members(state.members);
-  const bool is_plain = members.size() <= plain_bytes_max;
-  record += is_plain ? members : encode_members({});
-  if (is_plain && state.logs.empty())
-    return record;
-  for (const auto& each : state.topics) {
-    out.varint(state.member_counts.contains(each) ? state.member_counts.at(each) : 0);
-    out.varint(state.logs.contains(each) ? state.logs.at(each) : 0);
-  }
-  out.text(is_plain ? std::string{} : pack(members));
-  return record;
-}
-
 /// @param packed gets the compressed members
 std::optional<group_state> decode_record(std::string_view record, std::string_view& packed) {
   byte_reader in{record};
@@ -233,11 +207,29 @@ std::map<std::string, std::uint32_t> count_members(const group_state& state) {
 }
 
 std::string encode_group(const group_state& state) {
-  return encode_record(state, plain_members_bytes_max);
-}
-
-std::string encode_plain_group(const group_state& state) {
-  return encode_record(state, state.bytes() <= group_topic_bytes_max ? group_topic_bytes_max : 1);
+  std::string record;
+  byte_writer out{record};
+  out.u8(group_record_version);
+  for (const auto* each :
+       {&state.id, &state.protocol_type, &state.owner, &state.protocol, &state.leader})
+    out.text(*each);
+  out.u64(state.fence);
+  out.u8(static_cast<std::uint8_t>(state.phase));
+  out.u32(static_cast<std::uint32_t>(state.generation));
+  out.varint(state.topics.size());
+  for (const auto& each : state.topics)
+    out.text(each);
+  const auto members = encode_members(state.members);
+  const bool is_plain = members.size() <= plain_members_bytes_max;
+  record += is_plain ? members : encode_members({});
+  if (is_plain && state.logs.empty())
+    return record;
+  for (const auto& each : state.topics) {
+    out.varint(state.member_counts.contains(each) ? state.member_counts.at(each) : 0);
+    out.varint(state.logs.contains(each) ? state.logs.at(each) : 0);
+  }
+  out.text(is_plain ? std::string{} : pack(members));
+  return record;
 }
 
 std::optional<group_state> decode_group_head(std::string_view record) {

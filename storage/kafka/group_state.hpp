@@ -89,8 +89,6 @@ partition_names remove_assigned(std::string& assignment, const partition_names& 
 /// ZooKeeper holds its last 500 writes in memory, so many members are compressed, and left out if
 /// they are still too large. The next coordinator then has them join again.
 [[nodiscard]] std::string encode_group(const group_state& state);
-/// As long as it fits, in the form in which release 0.2.0 can read the members.
-[[nodiscard]] std::string encode_plain_group(const group_state& state);
 /// None: it is not such a record.
 [[nodiscard]] std::optional<group_state> decode_group(std::string_view record);
 /// Likewise, but without members that are compressed.

@@ -104,7 +104,7 @@ struct message_spans {
   std::uint32_t position = 0;
   milliseconds delay{}, time_to_live{};
   wall_time deliver_at{}, expires{}; ///< instead of the spans; the clock's epoch: none
-  /// The time to live is the queue's, without a delay: see `expiry_run`. Needs cluster version 10.
+  /// The time to live is the queue's, without a delay: see `expiry_run`.
   bool is_in_order = false;
 };
 /// A batch of these messages. @pre `spans` ascend by position, and each sets one span or time at

@@ -1,13 +1,11 @@
 #!/usr/bin/python3
 """POST /v1/transactions publishes and acknowledges all or nothing, and is safe to repeat with an Idempotency-Key."""
-import shutil
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from commands import same
 from nodes import Api, Served, a_node, parse_bin
 from support.checks import must, say
-from support.programs import READER
 from topic import Topic
 
 LINK = "/v1/transactions"
@@ -116,21 +114,10 @@ def bad_requests_store_nothing(s: Served) -> None:
     same("nothing is stored", s.api.items(f"{t.link}/messages"), [])
 
 
-def transactions_wait_for_finalize(s: Served) -> None:
-    s.node.stop()
-    shutil.rmtree(s.work / "data")
-    shutil.copytree(READER.parent / "samples/single-3/node", s.work / "data")
-    s.start_again()
-    body = {"messages": to(Topic(s.api, "early"))}
-    must("the refusal names the command", "cluster finalize" in rolled_back(s.api, 500, "version_unsupported", body)["detail"])
-    s.waybill.call("cluster", "finalize")
-    same("afterwards", s.api.call("POST", LINK, body=body)["outcome"], "committed")
-
-
 def main() -> None:
     with a_node(parse_bin(__doc__)) as s:
         for test in (a_repeat_gets_the_same_receipts, one_lost_lease_rolls_all_back, a_full_queue_rolls_all_back,
-                     each_part_needs_its_grant, bad_requests_store_nothing, transactions_wait_for_finalize):
+                     each_part_needs_its_grant, bad_requests_store_nothing):
             test(s)
             must("the books balance", s.waybill.audit()[0] == 0)
             say(f"ok: {test.__name__}")

@@ -20,13 +20,11 @@ UPGRADE = {DEFINITIONS, "actors/rules/replication/upgrade.cpp", "actors/rules/re
 RULES = {
     r"(?:[<>]=?|[=!]=)\s*(?:newest|oldest)_cluster_version|(?:newest|oldest)_cluster_version\s*(?:[<>]|[=!]=)": UPGRADE,
     r"\b(?:has|needs)_version\(\s*(?!cluster_version_\d|\s|std::uint32_t)": UPGRADE,
-    r"\b(?:is_finalized|needs_finalize)\b": {DEFINITIONS, "actors/context.hpp"},
 }
-EXAMPLES = """node.has_version(cluster_version_0_2); needs_version(
-    cluster_version_0_2, "a filter"); // is_finalized()
+EXAMPLES = """node.has_version(cluster_version_0_4); needs_version(
+    cluster_version_0_4, "a filter"); // has_version(newest_cluster_version)
 node.has_version(newest_cluster_version);
 if (peer.highest < newest_cluster_version)
-if (node.is_finalized())
 record.highest = newest_cluster_version;"""
 
 
@@ -38,12 +36,12 @@ def breaches(path: str, text: str) -> list[int]:
 
 
 def main() -> int:
-    if breaches("example.cpp", EXAMPLES) != [3, 4, 5]:
+    if breaches("example.cpp", EXAMPLES) != [3, 4]:
         sys.exit(f"the check misreads its own examples: {breaches('example.cpp', EXAMPLES)}")
     root = Path(sys.argv[1] if len(sys.argv) > 1 else ".")
     sources = {path.relative_to(root).as_posix(): path.read_text(encoding="utf-8")
                for folder in PRODUCTION for path in sorted((root / folder).rglob("*.[ch]pp"))}
-    found = [f"{path}:{line}: name the version that introduced the feature, as in has_version(cluster_version_0_2)"
+    found = [f"{path}:{line}: name the version that introduced the feature, as in has_version(cluster_version_0_4)"
              for path, text in sources.items() for line in breaches(path, text)]
     print(*found, f"{len(sources)} sources read, {len(found)} breaches", sep="\n")
     return 1 if found or not sources else 0

@@ -236,15 +236,11 @@ def needs_its_grant(s: Scene) -> None:
     must("users are in the backup", "security/users/archiver" in str(read_again(s.work / "archiver")))
 
 
-def needs_a_finalized_cluster(s: Scene) -> None:
+def old_data_is_backed_up(s: Scene) -> None:
     s.node.stop()
     shutil.rmtree(s.work / "data")
     shutil.copytree(programs.READER.parent / "samples" / "single-2" / "node", s.work / "data")
     s.node.start()
-    for words in (("backup", "run", str(s.work / "old")), ("user", "add", "archiver", "--backup")):
-        status, said = s.cli.try_call(*words)
-        must(f"{words[0]} names the command to type", status == 1 and "waybill cluster finalize" in said, said)
-    s.cli.call("cluster", "finalize")
     s.back_up(s.work / "old")
     must_hold(s.cli, s.work / "old", programs.READER.parent / "samples" / "single-2" / "receipts.txt")
 
@@ -261,7 +257,7 @@ def main() -> None:
                          a_failing_command_holds_the_backup_back, a_base_ends_where_the_next_begins,
                          a_full_disk_leaves_whole_files, a_gap_is_listed, a_deleted_topic_stays,
                          a_dead_backup_is_noticed, a_delayed_report_claims_no_more, mistakes_are_refused,
-                         needs_its_grant, needs_a_finalized_cluster):
+                         needs_its_grant, old_data_is_backed_up):
                 case(scene)
                 say(case.__name__.replace("_", " "))
             scene.node.stop()

@@ -24,7 +24,7 @@ def spec_of(engine: Engine, name: str, service: dict[str, Any]) -> Spec:
 
 
 def of_previous_release(spec: Spec, previous: Path) -> Spec:
-    """Release 0.1.0 reads no environment, and tells others the addresses that it listens at."""
+    """The image has no entry point for it, so it gets its settings as flags."""
     image = dataclasses.replace(spec.image, entrypoint=["/previous/waybilld/waybilld"],
                                 mounts={**spec.image.mounts, "/previous": previous})
     return dataclasses.replace(spec, image=image, arguments=[

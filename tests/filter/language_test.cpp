@@ -40,7 +40,7 @@ TEST_CASE("KEY is the key, TAGS is the header tag, and any header can be named i
   CHECK(verdict_text("KEY IS NULL", {}) == "matches");
 }
 
-TEST_CASE("RocketMQ's further syntax is understood, and known to need release 0.3") {
+TEST_CASE("RocketMQ's further syntax is understood") {
   const message_view message{"", {{"a", "x%_y"}, {"n", "3"}, {"on", "true"}, {"off", "0"}}, ""};
   for (const std::string filter :
        {"a CONTAINS '%_'", "a contains ''", "a NOT CONTAINS 'xy'", "a STARTSWITH 'x%'",
@@ -50,12 +50,11 @@ TEST_CASE("RocketMQ's further syntax is understood, and known to need release 0.
     CAPTURE(filter);
     REQUIRE(verdict_text(filter, message) == "matches");
     CHECK(verdict_text("NOT (" + filter + ")", message) == "filtered");
-    CHECK_FALSE(filter_expression::parse(filter)->syntax_of_0_3().empty());
   }
   CHECK(verdict_text("missing NOT CONTAINS 'x' OR missing OR NOT missing", message) == "filtered");
   CHECK(verdict_text("a", message) == "the header `a` is neither true nor false: `x%_y`");
   for (const auto* const older : {"contains = 1 AND ENDSWITH IS NULL", "a = '-- /*'", "KEYS = 'k'"})
-    CHECK(filter_expression::parse(older)->syntax_of_0_3().empty());
+    CHECK(bool{filter_expression::parse(older)});
 }
 
 TEST_CASE("KEYS is the key and a null header is NULL, but an older filter loses no message") {

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A second reader of a node's data directory, written from docs/internals/format.md alone.
 
-Reads the small store and every generation of the journal, of version 1 to 3, checks frames, tables,
+Reads the small store and every generation of the journal, of version 1 to 5, checks frames, tables,
 pages, entries and every partition's chain, and prints what it found. It shares no code with the node,
 so where the two agree, docs/internals/format.md is exact enough.
 
@@ -264,7 +264,7 @@ def read_journal(root, state, first_of, begun):
     if any(each.state == BEGUN and each.in_segments for each in state["g"].values()):
         synced = max(synced, begun)
     version = (root / "FORMAT").read_text()
-    if version in [f"waybill data directory, version {number}\n" for number in (2, 3, 4)]:
+    if version in [f"waybill data directory, version {number}\n" for number in (2, 3, 4, 5)]:
         try:
             synced = max(synced, segments.read_synced(root / "journal" / "SYNCED"))
         except ValueError as why:

@@ -74,8 +74,8 @@ def what_is_missing_is_named(prefix, work):
     must("without a list of components, no database is needed", status == 0, said)
     said = Project(prefix, work, "nod").refusal()
     must("an unknown component is named", "no component `nod`: there are `client` and `node`" in said, said)
-    said = client.refusal("-DWANTED_VERSION=0.4")
-    must("a later version is not taken", 'compatible with requested version "0.4"' in said, said)
+    said = client.refusal("-DWANTED_VERSION=0.5")
+    must("a later version is not taken", 'compatible with requested version "0.5"' in said, said)
     say("what is missing is named")
 
 

@@ -91,6 +91,8 @@ waybill_long_run(relay HOURS 1 PROGRAMS relay_test ENVIRONMENT WAYBILL_RELAY_HIS
   COMMAND relay_test --rng-seed ${seed})
 waybill_long_run(upgrade HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/finalize_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
+waybill_long_run(upgrade_migration HOURS 1 PROGRAMS waybilld waybill waybill-kill-at-step
+  COMMAND ${tests}/system/migration_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
 waybill_long_run(upgrade_restore HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/restored_version_test.py --bin ${apps} --previous ${WAYBILL_PREVIOUS_BUILD}/apps)
 waybill_long_run(upgrade_audit HOURS 1 PROGRAMS waybilld waybill

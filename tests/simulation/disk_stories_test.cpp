@@ -93,9 +93,10 @@ public:
   }
   void purge_letter() {
     bool is_purged = false;
-    lead().served().letters(lead().now()).purge("g", {message_offset{0}}, [&](const auto& how) {
-      is_purged = how && how->removed.size() == 1;
-    });
+    const discard_options permanently{.user = final_user, .is_permanent = true};
+    auto& letters = lead().served().letters(lead().now());
+    letters.discard("g", {message_offset{0}}, permanently,
+                    [&](const auto& how) { is_purged = how && how->removed.size() == 1; });
     until([&] { return is_purged; });
   }
   /// Of the leader's state, once `at` has applied as much.

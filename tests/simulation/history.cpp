@@ -96,7 +96,7 @@ void history::tick_clients() {
 /// What nobody needs goes at any time; generations end somewhere. On a full disk all of it goes.
 void history::drop_some() {
   for (auto& each : s.hosts) {
-    if (s.how.trash && each.is_awake() && each.disk->small_bytes > 0 && s.time.chance(200))
+    if (each.is_awake() && each.disk->small_bytes > 0 && s.time.chance(200))
       evict_from(each);
     if (each.process && s.time.chance(dropped_per_mille))
       s.eyes.trash().check_stored(each);

@@ -9,7 +9,7 @@
 namespace waybill::simulation {
 
 discard_options history::draw_discard() {
-  if (s.how.trash && s.time.chance(100))
+  if (s.time.chance(100))
     return {.user = final_user, .is_permanent = true};
   return {.user = careful_user};
 }

@@ -81,7 +81,6 @@ private:
   [[nodiscard]] bool is_disk_full() const override { return at_.is_disk_full(); }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return 0; }
   [[nodiscard]] std::uint64_t draw() override { return scene_.time.draw_number(); }
-  [[nodiscard]] bool has_version_0_3() const override { return scene_.how.trash; }
 
   // Answers go into the network at once, and a consumer gives signs of life unasked.
   void send_receipts() override {}

@@ -175,7 +175,7 @@ void kafka_reader::tick() {
   }
   const bool is_troubled = !scene_.is_calm;
   // A commit of the log's end keeps undecided messages. Only another one settles them.
-  if (!is_troubled && scene_.how.trash && calls_ % calls_between_repeated_commits == 0)
+  if (!is_troubled && calls_ % calls_between_repeated_commits == 0)
     committed_.reset();
   if (!is_attached_)
     ask({offset_request::kind::attach, group}, [this](const auto&) { is_attached_ = true; });
@@ -183,8 +183,7 @@ void kafka_reader::tick() {
     read_position();
   else if (is_troubled && scene_.time.chance(20))
     commit({scene_.time.below(position_->value + 1)});
-  else if (is_troubled && scene_.how.trash && !scene_.eyes.entries().empty() &&
-           scene_.time.chance(30))
+  else if (is_troubled && !scene_.eyes.entries().empty() && scene_.time.chance(30))
     commit(offsets_of(scene_.eyes.entries().back()).end); // as a consumer that starts at the end
   else if (position_ != committed_ && scene_.time.chance(500))
     commit(*position_);

@@ -15,7 +15,7 @@ struct broken_metadata_promise : std::runtime_error {
 class metadata_clients {
 public:
   struct options {
-    bool has_revisions = true; ///< false: the cluster is not finalized
+    bool has_revisions = true; ///< false: as releases before 0.3.0 wrote their records
     bool stamps_by_clock = false, answers_early = false;
   };
 

@@ -80,7 +80,7 @@ TEST_CASE("deleting records does not release the later ones that are kept for a 
     s.cluster.pass(grace);
   s.input.leader->served()
       .fetches(s.cluster.now())
-      .delete_records(second_message, [](const auto& done) { REQUIRE(done); });
+      .discard(second_message, {}, [](const auto& done) { REQUIRE(done); });
   s.settle_all();
   CHECK(log_start_of(s.groups()) == second_message);
 }
@@ -88,7 +88,7 @@ TEST_CASE("deleting records does not release the later ones that are kept for a 
 TEST_CASE("a purge without groups does not end the keeping that has just begun") {
   keeping_story s;
   auto& served = s.input.leader->served();
-  served.groups(s.cluster.now()).remove(lease_group, [](const auto& done) { REQUIRE(done); });
+  served.groups(s.cluster.now()).discard(lease_group, {}, [](const auto& done) { REQUIRE(done); });
   s.cluster.pass(grace);
   s.begin_outage();
   served.groups(s.cluster.now())

@@ -109,8 +109,8 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
   p.kafka = planted == mistake::none ? below(4) == 0
                                      : planted == mistake::takes_any_first_sequence ||
                                            planted == mistake::reads_position_unchecked;
-  p.trash = planted == mistake::none ? below(5) != 0 : planted >= mistake::reclaims_trash;
-  p.weights[static_cast<std::size_t>(trouble::trash)] = p.trash ? below(10) : 0;
+  const bool visits_trash = planted == mistake::none ? below(5) != 0 : p.checks_trash();
+  p.weights[static_cast<std::size_t>(trouble::trash)] = visits_trash ? below(10) : 0;
   return p;
 }
 
@@ -132,8 +132,6 @@ std::string to_text(const plan& p) {
     text += "; broadcast";
   if (p.kafka)
     text += "; Kafka's clients";
-  if (p.trash)
-    text += "; a trash";
   if (p.limits)
     text += "; length limits";
   if (p.priorities)

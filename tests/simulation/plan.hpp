@@ -107,7 +107,11 @@ struct plan {
   bool priorities = false;            ///< messages and consumers have priorities
   bool single_active = false;         ///< groups have a single active consumer, most of the time
   bool kafka = false;                 ///< an idempotent producer, and a group that commits offsets
-  bool trash = false;                 ///< the cluster is finalized; else it discards as 0.2.0 did
+
+  /// A mistake that does not concern the trash must be found by the check that is meant for it.
+  [[nodiscard]] bool checks_trash() const {
+    return planted == mistake::none || planted >= mistake::reclaims_trash;
+  }
 };
 
 [[nodiscard]] plan draw_plan(std::uint64_t seed, mistake planted = mistake::none);

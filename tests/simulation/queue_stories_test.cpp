@@ -309,7 +309,7 @@ TEST_CASE("a borrower speaks for its own delivery alone, and ends with it", "[qu
     c.commit();
   }
   SECTION("its group is deleted") {
-    c.desks().groups(c.lead().now()).remove("g", [](const auto&) {});
+    c.desks().groups(c.lead().now()).discard("g", {}, [](const auto&) {});
     c.commit();
   }
   CHECK_FALSE(c.desks().consumers(c.lead().now()).has_joined(bob));
@@ -345,6 +345,7 @@ TEST_CASE("a commit with a lower fence has no effect, even if both are under way
 
 TEST_CASE("the last member takes a group along only if it has never committed") {
   counter c;
+  c.h.s.bounds.kafka.group_grace = 0ms;
   CHECK_FALSE(answer_of(c, {offset_call::attach, "k"})->offset);
   const bool commits = GENERATE(false, true);
   if (commits)

@@ -92,9 +92,9 @@ void disturb(topic_world& w, simulated_partition& of, topic_leader& leader) {
   } else if (what < 6) {
     groups.seek(replay_group, {seek_target::kind::offset, somewhere}, unheeded);
   } else if (what == 6) {
-    groups.remove(replay_group, unheeded);
+    groups.discard(replay_group, {}, unheeded);
   } else if (what == 7) {
-    leader.served().fetches(cluster.now()).delete_records({somewhere.value / 2}, unheeded);
+    leader.served().fetches(cluster.now()).discard({somewhere.value / 2}, {}, unheeded);
   } else if (what == 8) {
     of.is_full = true;
     time.after(cluster.steps_up_to(20), [&of] { of.is_full = false; });
@@ -196,7 +196,7 @@ void check_new_group(topic_world& w) {
   std::size_t created = 0;
   for (auto& of : w.cluster.partitions) {
     auto& groups = of.leader->served().groups(w.cluster.now());
-    groups.remove(replay_group, unheeded);
+    groups.discard(replay_group, {}, unheeded);
     groups.set(replay_group, policy, [&w, &of, &created](const result<void>& done) {
       created += done ? 1 : 0;
       w.delivered.erase({replay_group, of.id.number});

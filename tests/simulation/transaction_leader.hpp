@@ -76,7 +76,6 @@ private:
   [[nodiscard]] bool is_up() const override { return true; }
   [[nodiscard]] bool is_disk_full() const override { return is_full(); }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return 0; }
-  [[nodiscard]] bool has_version_0_3() const override { return true; }
   std::optional<message_facts> facts_of(message_offset offset, wants_key key) override {
     return message_facts{1, key == wants_key::yes ? 1 + offset.value % simulated_keys : 0};
   }

@@ -92,7 +92,7 @@ struct transaction_story {
         [this, &change](auto then) { input_groups().set(lease_group, change, then); }));
   }
   void remove_group(const std::string& name) {
-    REQUIRE(answer_of<void>([this, &name](auto then) { input_groups().remove(name, then); }));
+    REQUIRE(answer_of<void>([this, &name](auto then) { input_groups().discard(name, {}, then); }));
   }
   void replace_input_leader(std::size_t entries_kept = 0) {
     cluster.depose(input.id, leader_fate::dies, entries_kept);
@@ -223,7 +223,7 @@ TEST_CASE_METHOD(transaction_story, "a hold behind the deletion of its group is 
   REQUIRE(take(input));
   request.id = must(kind::begin).id;
   request.votes = {{output.id, *write_part()}};
-  input_groups().remove(lease_group, [](const auto&) {});
+  input_groups().discard(lease_group, {}, [](const auto&) {});
   CHECK(code_of(hold()) == ec::lease_lost);
   CHECK(must(kind::decide).state == state::rolled_back);
   CHECK(final_state() == state::rolled_back);

@@ -70,7 +70,7 @@ bool trash_oracle::has_item(std::uint64_t id) const {
 }
 
 void trash_oracle::read(const entry& e, const std::map<message_offset, std::string>& texts) {
-  if (!scene_.how.trash)
+  if (!scene_.how.checks_trash())
     return;
   if (!state_)
     state_.emplace(scene_.bounds, partition_snapshot{}, milliseconds{});
@@ -174,7 +174,7 @@ void trash_oracle::check_release(const group_record& record, const picture& befo
 
 void trash_oracle::check_stored(const host& at) const {
   const auto& disk = *at.disk;
-  if (!scene_.how.trash || disk.is_damaged(scene_.partition))
+  if (!scene_.how.checks_trash() || disk.is_damaged(scene_.partition))
     return;
   const auto newest = disk.newest_checkpoint(scene_.partition);
   const auto dropped = disk.dropped(scene_.partition);

@@ -33,7 +33,7 @@ struct reaction {
     silent_after, ///< does what was asked, and never answers
     late,         ///< does what was asked, and answers after `delay`
     held,         ///< does what was asked, and answers at `release_held`
-    fault,        ///< throws
+    fault,        ///< answers that the call has failed
     nonsense,     ///< answers with an error of no known code
     empty,        ///< answers without an outcome, and does nothing else
     malformed,    ///< answers with bytes in place of an outcome, and does nothing else

@@ -2,6 +2,7 @@
 // producers and subscriptions.
 #include "tests/support/fake_depot_server.hpp"
 
+#include "net/wire_error.hpp"
 #include "tests/support/cancellable.hpp"
 
 #include <kj/debug.h>
@@ -9,16 +10,14 @@
 namespace waybill::testing {
 namespace {
 
-void write(wire::Error::Builder to, const failure& why, bool retry) {
-  to.setCode(static_cast<wire::ErrorCode>(why.code));
-  to.setRetry(retry);
-  to.setDetail(why.detail);
-}
+using stream_ptr = std::shared_ptr<call_stream>;
+using responder_ptr = std::shared_ptr<call_stream::responder>;
 
-capnp::ReaderOptions reader_options() {
-  capnp::ReaderOptions options;
-  options.traversalLimitInWords = 16u << 20;
-  return options;
+constexpr std::uint64_t connection_bytes_max = 64u << 20;
+
+void write(wire::Error::Builder to, const failure& why, bool retry) {
+  wire::write_error(to, why);
+  to.setRetry(retry);
 }
 
 /// Until the connection goes. Without leave to cancel, the call would hold its object for ever.
@@ -26,6 +25,14 @@ template <class Context>
 kj::Promise<void> never(Context& context) {
   allow_cancellation(context);
   return kj::NEVER_DONE;
+}
+
+void write_lost(wire::SettleOutcome::Builder to, const std::vector<std::uint64_t>& lost) {
+  auto list = to.initOk().initLost(static_cast<unsigned>(lost.size()));
+  for (unsigned i = 0; i < list.size(); ++i) {
+    list[i].setFirst(lost[i]);
+    list[i].setEnd(lost[i] + 1);
+  }
 }
 
 std::uint64_t simple_hash(const std::string& bytes) { return std::hash<std::string>{}(bytes); }
@@ -36,11 +43,18 @@ std::uint64_t simple_hash(const std::string& bytes) { return std::hash<std::stri
 
 class fake_depot::server::producer final : public cancellable<wire::Producer::Server> {
 public:
-  producer(server& s, std::string topic, std::string name, kept_openings opened)
-      : server_{s}, topic_{std::move(topic)}, name_{std::move(name)}, opened_{std::move(opened)} {}
+  producer(server& s, stream_ptr calls, std::string topic, std::string name, kept_openings opened)
+      : server_{s}, topic_{std::move(topic)}, name_{std::move(name)}, opened_{std::move(opened)},
+        target_{std::move(calls), std::bind_front(&producer::take_frame, this)} {}
 
-  kj::Promise<void> publish(PublishContext context) override {
-    const auto params = context.getParams();
+  [[nodiscard]] std::uint64_t stream_target() const { return target_.id(); }
+
+  kj::Promise<void> close(CloseContext) override { return kj::READY_NOW; }
+
+private:
+  void take_frame(wire::StreamFrame::Reader frame, responder_ptr to) {
+    KJ_REQUIRE(frame.isPublish(), "the fake producer takes only plain batches");
+    const auto params = frame.getPublish();
     const auto data = params.getBatch();
     std::string bytes(reinterpret_cast<const char*>(data.begin()), data.size());
     const publish_call call{
@@ -57,91 +71,114 @@ public:
     if (how.what == reaction::kind::proper)
       how = memory.next(memory.publishes);
     memory.changed();
+    if (!is_turned_away(how, to))
+      publish(call, std::move(bytes), how, std::move(to));
+  }
+
+  /// Carries out the reactions that store nothing.
+  bool is_turned_away(const reaction& how, const responder_ptr& to) {
     using kind = reaction::kind;
+    const auto refuse = [&](const failure& why) {
+      to->answer([&](wire::StreamFrame::Builder made) {
+        write(made.initConfirm().initError(), why, how.retry);
+      });
+    };
     switch (how.what) {
     case kind::refuse:
-      write(context.getResults().initOutcome().initError(), {how.code, "as told"}, how.retry);
-      return kj::READY_NOW;
+      refuse({how.code, "as told"});
+      return true;
     case kind::nonsense:
-      write(context.getResults().initOutcome().initError(), {static_cast<ec>(201), {}}, how.retry);
-      return kj::READY_NOW;
+      refuse({static_cast<ec>(201), {}});
+      return true;
     case kind::drop_before:
       server_.drop_all();
-      return never(context);
+      [[fallthrough]];
     case kind::silent:
-      return never(context);
-    case kind::fault:
-      KJ_FAIL_REQUIRE("as told");
+      unanswered_.push_back(to);
+      return true;
+    case kind::fault: // an unused responder answers `failed`
+      return true;
     case kind::malformed:
-      capnp::AnyStruct::Builder{context.getResults()}.getPointerSection()[0].initAs<capnp::Data>(8);
-      return kj::READY_NOW;
+      to->answer([](wire::StreamFrame::Builder made) {
+        made.initConfirm();
+        capnp::AnyStruct::Builder{kj::mv(made)}.getPointerSection()[0].initAs<capnp::Data>(8);
+      });
+      return true;
     case kind::empty:
-      return kj::READY_NOW;
-    case kind::forget: {
+      to->answer([](wire::StreamFrame::Builder made) {
+        made.initConfirm();
+        made.disownConfirm();
+      });
+      return true;
+    default:
+      return false;
+    }
+  }
+
+  void publish(const publish_call& call, std::string bytes, const reaction& how, responder_ptr to) {
+    using kind = reaction::kind;
+    auto& memory = server_.memory;
+    if (how.what == kind::forget) {
       const std::lock_guard lock{memory.mutex};
       for (auto& p : memory.topics[topic_].partitions)
         p.producers.clear();
-      break;
-    }
-    default:
-      break;
     }
     const auto verdict =
         memory.publish(topic_, name_, opened_[call.partition], call, std::move(bytes));
     if (how.what == kind::drop_after)
       server_.drop_all();
     if (how.what == kind::drop_after || how.what == kind::silent_after)
-      return never(context);
-    answer(context, verdict);
-    if (verdict.why.code == ec::none)
-      context.getResults().getOutcome().getOk().setElsewhere(
-          server_.is_led_elsewhere(topic_, call.partition));
-    if (how.what == kind::late)
-      return server_.timer->afterDelay(how.delay.count() * kj::MILLISECONDS);
-    if (how.what == kind::held) {
+      return unanswered_.push_back(std::move(to));
+    const bool is_elsewhere =
+        verdict.why.code == ec::none && server_.is_led_elsewhere(topic_, call.partition);
+    const auto answer = [to, verdict, is_elsewhere] {
+      to->answer([&](wire::StreamFrame::Builder made) {
+        auto outcome = made.initConfirm();
+        if (verdict.why.code != ec::none)
+          return write(outcome.initError(), verdict.why, retry_can_help(verdict.why.code));
+        auto ok = outcome.initOk();
+        ok.setFirstOffset(verdict.first_offset);
+        ok.setRepeated(verdict.repeated);
+        ok.setElsewhere(is_elsewhere);
+        ok.initEntry().setIndex(verdict.index);
+        ok.getEntry().setEpoch(1);
+      });
+    };
+    if (how.what == kind::late) {
+      server_.after(how.delay, answer);
+    } else if (how.what == kind::held) {
       auto wait = kj::newPromiseAndFulfiller<void>();
       server_.held.push_back(kj::mv(wait.fulfiller));
-      allow_cancellation(context);
-      return kj::mv(wait.promise);
+      server_.tasks->add(wait.promise.then([answer] { answer(); }));
+    } else {
+      answer();
     }
-    return kj::READY_NOW;
-  }
-
-  kj::Promise<void> close(CloseContext) override { return kj::READY_NOW; }
-
-private:
-  static void answer(PublishContext& context, const publish_verdict& verdict) {
-    auto outcome = context.getResults().initOutcome();
-    if (verdict.why.code != ec::none) {
-      write(outcome.initError(), verdict.why, retry_can_help(verdict.why.code));
-      return;
-    }
-    auto ok = outcome.initOk();
-    ok.setFirstOffset(verdict.first_offset);
-    ok.setRepeated(verdict.repeated);
-    ok.initEntry().setIndex(verdict.index);
-    ok.getEntry().setEpoch(1);
   }
 
   server& server_;
   std::string topic_, name_;
   kept_openings opened_;
+  call_stream::target target_;
+  std::vector<responder_ptr> unanswered_;
 };
 
 // ---- consumers --------------------------------------------------------------------------------
 
 class fake_depot::server::subscription final : public cancellable<wire::Subscription::Server> {
 public:
-  subscription(server& s, std::string topic, std::string group, std::uint32_t credit,
-               wire::Receiver::Client receiver)
+  subscription(server& s, stream_ptr calls, std::string topic, std::string group,
+               std::uint32_t credit, wire::Receiver::Client receiver)
       : server_{s}, topic_{std::move(topic)}, group_{std::move(group)}, credit_{credit},
-        receiver_{kj::mv(receiver)}, id_{++s.last_subscription} {
+        receiver_{kj::mv(receiver)}, id_{++s.last_subscription},
+        target_{std::move(calls), std::bind_front(&subscription::take_frame, this)} {
     s.subscriptions.insert(this);
   }
   ~subscription() noexcept(false) {
     server_.subscriptions.erase(this);
     server_.memory.end_leases(topic_, group_, id_, true);
   }
+
+  [[nodiscard]] std::uint64_t stream_target() const { return target_.id(); }
 
   void deliver() {
     if (is_closed_)
@@ -164,49 +201,24 @@ public:
     return request.send().ignoreResult();
   }
 
-  kj::Promise<void> ack(AckContext context) override {
-    using kind = reaction::kind;
-    {
-      const std::lock_guard lock{server_.memory.mutex};
-      ++server_.memory.ack_calls;
-    }
-    const auto how = server_.memory.next(server_.memory.acks);
-    if (how.what == kind::drop_before) {
-      server_.drop_all();
-      return never(context);
-    }
-    if (how.what == kind::refuse) {
-      write(context.getResults().initOutcome().initError(), {how.code, "as told"}, how.retry);
-      return kj::READY_NOW;
-    }
-    settle(context, state::settle_as::ack);
-    if (how.what == kind::drop_after) {
-      server_.drop_all();
-      return never(context);
-    }
-    if (how.what == kind::late)
-      return server_.timer->afterDelay(how.delay.count() * kj::MILLISECONDS);
-    return kj::READY_NOW;
-  }
   kj::Promise<void> nack(NackContext context) override {
     const auto params = context.getParams();
     const bool held =
         server_.memory.settle(topic_, group_, params.getPartition(), params.getOffset(), id_,
                               params.getBury() ? state::settle_as::bury : state::settle_as::nack,
                               params.getReason().cStr());
-    auto lost = context.getResults().initOutcome().initOk().initLost(held ? 0 : 1);
-    if (!held) {
-      lost[0].setFirst(params.getOffset());
-      lost[0].setEnd(params.getOffset() + 1);
-    }
+    write_lost(context.getResults().initOutcome(),
+               std::vector<std::uint64_t>(held ? 0 : 1, params.getOffset()));
     return kj::READY_NOW;
   }
   kj::Promise<void> extend(ExtendContext context) override {
-    settle(context, state::settle_as::extend);
+    write_lost(context.getResults().initOutcome(),
+               settle(context.getParams(), state::settle_as::extend));
     return kj::READY_NOW;
   }
   kj::Promise<void> giveBack(GiveBackContext context) override {
-    settle(context, state::settle_as::give_back);
+    write_lost(context.getResults().initOutcome(),
+               settle(context.getParams(), state::settle_as::give_back));
     return kj::READY_NOW;
   }
   kj::Promise<void> setCredit(SetCreditContext context) override {
@@ -221,6 +233,34 @@ public:
   }
 
 private:
+  void take_frame(wire::StreamFrame::Reader frame, responder_ptr to) {
+    KJ_REQUIRE(frame.isAck(), "a subscription takes only acks");
+    using kind = reaction::kind;
+    {
+      const std::lock_guard lock{server_.memory.mutex};
+      ++server_.memory.ack_calls;
+    }
+    const auto how = server_.memory.next(server_.memory.acks);
+    if (how.what == kind::refuse)
+      return to->answer([&](wire::StreamFrame::Builder made) {
+        write(made.initSettled().initError(), {how.code, "as told"}, how.retry);
+      });
+    std::vector<std::uint64_t> lost;
+    if (how.what != kind::drop_before)
+      lost = settle(frame.getAck(), state::settle_as::ack);
+    const auto answer = [to, lost] {
+      to->answer([&](wire::StreamFrame::Builder made) { write_lost(made.initSettled(), lost); });
+    };
+    if (how.what == kind::drop_before || how.what == kind::drop_after) {
+      server_.drop_all();
+      unanswered_.push_back(std::move(to));
+    } else if (how.what == kind::late) {
+      server_.after(how.delay, answer);
+    } else {
+      answer();
+    }
+  }
+
   void deliver(const std::vector<due_delivery>& of_one_batch) {
     auto request = receiver_.deliverRequest();
     auto chunk = request.initChunks(1)[0];
@@ -245,20 +285,15 @@ private:
     server_.tasks->add(request.send().ignoreResult());
   }
 
-  template <class Context>
-  void settle(Context& context, state::settle_as how) {
-    const auto params = context.getParams();
+  /// @returns the offsets that this subscription does not hold
+  template <class Params>
+  std::vector<std::uint64_t> settle(Params params, state::settle_as how) {
     std::vector<std::uint64_t> lost;
     for (const auto range : params.getRanges())
       for (auto offset = range.getFirst(); offset < range.getEnd(); ++offset)
         if (!server_.memory.settle(topic_, group_, params.getPartition(), offset, id_, how, {}))
           lost.push_back(offset);
-    auto list =
-        context.getResults().initOutcome().initOk().initLost(static_cast<unsigned>(lost.size()));
-    for (unsigned i = 0; i < list.size(); ++i) {
-      list[i].setFirst(lost[i]);
-      list[i].setEnd(lost[i] + 1);
-    }
+    return lost;
   }
 
   server& server_;
@@ -266,6 +301,8 @@ private:
   std::uint32_t credit_;
   wire::Receiver::Client receiver_;
   std::uint64_t id_;
+  call_stream::target target_;
+  std::vector<responder_ptr> unanswered_;
   bool is_closed_ = false;
 };
 
@@ -296,9 +333,9 @@ void fake_depot::server::end_leases(const std::string& topic, std::uint32_t part
 
 class fake_depot::server::session final : public cancellable<wire::Session::Server> {
 public:
-  explicit session(server& s) : server_{s} {}
+  session(server& s, stream_ptr calls) : server_{s}, calls_{std::move(calls)} {}
 
-  kj::Promise<void> openProducer(OpenProducerContext context) override {
+  kj::Promise<void> openProducerWithin(OpenProducerWithinContext context) override {
     const auto how = server_.memory.next(server_.memory.opens);
     if (how.what == reaction::kind::silent)
       return never(context);
@@ -327,9 +364,12 @@ public:
       return kj::READY_NOW;
     }
     auto ok = outcome.initOk();
-    ok.setProducer(kj::heap<producer>(server_, params.getTopic(), params.getName(), opened));
+    auto made = kj::heap<producer>(server_, calls_, params.getTopic(), params.getName(), opened);
+    ok.setStreamTarget(made->stream_target());
+    ok.setProducer(kj::mv(made));
     auto list = ok.initLast(static_cast<unsigned>(last.size()));
     ok.initSince(list.size());
+    ok.setFirstCount(list.size());
     for (unsigned i = 0; i < list.size(); ++i)
       list.set(i, last[i]);
     return kj::READY_NOW;
@@ -369,8 +409,10 @@ public:
       return kj::READY_NOW;
     }
     auto ok = outcome.initOk();
-    ok.setSubscription(kj::heap<subscription>(server_, topic, params.getGroup(),
-                                              params.getCreditMessages(), params.getReceiver()));
+    auto made = kj::heap<subscription>(server_, calls_, topic, params.getGroup(),
+                                       params.getCreditMessages(), params.getReceiver());
+    ok.setStreamTarget(made->stream_target());
+    ok.setSubscription(kj::mv(made));
     ok.setLeaseMs(static_cast<std::uint64_t>(server_.memory.options.lease.count()));
     ok.setPartitions(static_cast<std::uint32_t>(partitions));
     server_.tasks->add(kj::evalLater([this] { server_.deliver_all(); }));
@@ -396,6 +438,11 @@ public:
     server_.memory.opens.pop_front();
     server_.drop_all();
     return never(context);
+  }
+
+  kj::Promise<void> tellAlarms(TellAlarmsContext context) override {
+    context.getResults().initOutcome().setOk();
+    return kj::READY_NOW;
   }
 
   kj::Promise<void> ping(PingContext) override {
@@ -481,11 +528,12 @@ public:
 
 private:
   server& server_;
+  const stream_ptr calls_;
 };
 
 class fake_depot::server::depot final : public cancellable<wire::Depot::Server> {
 public:
-  explicit depot(server& s) : server_{s} {}
+  depot(server& s, stream_ptr calls) : server_{s}, calls_{std::move(calls)} {}
   kj::Promise<void> login(LoginContext context) override {
     auto& memory = server_.memory;
     const auto how = memory.next(memory.logins);
@@ -499,7 +547,7 @@ public:
     const std::lock_guard lock{memory.mutex};
     ++memory.login_count;
     auto ok = outcome.initOk();
-    ok.setSession(kj::heap<session>(server_));
+    ok.setSession(kj::heap<session>(server_, calls_));
     ok.setNode(server_.node);
     auto limits = ok.initLimits();
     limits.setMessageBytesMax(memory.options.message_bytes_max);
@@ -507,12 +555,14 @@ public:
     limits.setBatchMessagesMax(10'000);
     limits.setInFlightMax(memory.options.in_flight_max);
     limits.setRememberedBatches(memory.options.remembered);
+    limits.setConnectionBytesMax(connection_bytes_max);
     memory.changed();
     return kj::READY_NOW;
   }
 
 private:
   server& server_;
+  const stream_ptr calls_;
 };
 
 void fake_depot::server::welcome(kj::Own<kj::AsyncIoStream> stream) {
@@ -524,13 +574,13 @@ void fake_depot::server::welcome(kj::Own<kj::AsyncIoStream> stream) {
     return;
   }
   auto c = kj::heap<connection>();
-  c->network = kj::heap<capnp::TwoPartyVatNetwork>(*stream, capnp::rpc::twoparty::Side::SERVER,
-                                                   reader_options());
   c->stream = kj::mv(stream);
-  c->rpc = kj::heap(
-      capnp::makeRpcServer(*c->network, capnp::Capability::Client{kj::heap<depot>(*this)}));
+  // What is never answered must not stop the reading.
+  c->rpc = kj::heap<rpc_connection>(transport_socket{*c->stream}, *timer,
+                                    rpc_connection::options{.unanswered_bytes_max = 1u << 30});
+  c->rpc->serve(capnp::Capability::Client{kj::heap<depot>(*this, c->rpc->calls())});
   auto* self = c.get();
-  tasks->add(c->network->onDisconnect().then([this, self] {
+  tasks->add(c->rpc->on_disconnect().then([this, self] {
     tasks->add(kj::evalLater([this, self] {
       connections.remove_if([self](const kj::Own<connection>& each) { return each.get() == self; });
     }));

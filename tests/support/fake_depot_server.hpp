@@ -1,10 +1,10 @@
 // The fake depot's loop: a thread, its port, and the connections to it. For its two sources alone.
 #pragma once
 
+#include "net/transport/rpc_connection.hpp"
 #include "net/waybill.capnp.h"
 #include "tests/support/fake_depot_state.hpp"
 
-#include <capnp/rpc-twoparty.h>
 #include <kj/async-io.h>
 
 #include <future>
@@ -21,8 +21,7 @@ struct fake_depot::server : kj::TaskSet::ErrorHandler {
   class subscription;
   struct connection {
     kj::Own<kj::AsyncIoStream> stream;
-    kj::Own<capnp::TwoPartyVatNetwork> network;
-    kj::Own<capnp::RpcSystem<capnp::rpc::twoparty::VatId>> rpc;
+    kj::Own<rpc_connection> rpc;
   };
 
   server(fake_depot::state& s, std::string name) : memory{s}, node{std::move(name)} {
@@ -81,6 +80,10 @@ struct fake_depot::server : kj::TaskSet::ErrorHandler {
     auto gone = std::make_shared<std::list<kj::Own<connection>>>();
     gone->swap(connections);
     tasks->add(kj::evalLater([gone] { gone->clear(); }));
+  }
+
+  void after(milliseconds delay, const std::function<void()>& then) {
+    tasks->add(timer->afterDelay(delay.count() * kj::MILLISECONDS).then([then] { then(); }));
   }
 
   void tick() {

@@ -14,7 +14,7 @@ ZOOKEEPER = "zookeeper"
 CONTAINER = Path(__file__).resolve().parents[2] / "packaging" / "container"
 CLASSES = "/usr/share/java/zookeeper.jar:/usr/share/java/slf4j-log4j12.jar:/usr/share/java/log4j-1.2.jar"
 SECRET = "0123456789abcdef0123456789abcdef"
-EXISTS, GET_DATA, SET_DATA, GET_CHILDREN, AUTH = 3, 4, 5, 8, 100
+CREATE, DELETE, EXISTS, GET_DATA, SET_DATA, GET_CHILDREN, AUTH = 1, 2, 3, 4, 5, 8, 100
 AUTH_REQUEST_ID, ANY_VERSION = -4, -1
 
 
@@ -58,10 +58,18 @@ class ZooKeeper(Process):
         if backup:
             subprocess.run(["cp", "-a", self.home / backup, self.data], check=True)
 
+    def is_serving(self) -> bool:
+        """It listens before it has loaded its data."""
+        host, port = self.address.split(":")
+        with socket.create_connection((host, int(port)), TIMEOUT) as connection, connection.makefile("rb") as answer:
+            connection.sendall(b"srvr")
+            return b"Mode:" in answer.read()
+
     def request(self, operation: int, key: str, arguments: bytes = b"\0") -> bytes:
         """In the wire protocol, because the shell takes seconds to start. Each has its own session, so none can expire."""
+        login = f"waybill:{self.secret_file.read_text().strip()}"
         requests = (struct.pack(">iqiq", 0, 0, 10_000, 0) + sized(bytes(16)),
-                    struct.pack(">iii", AUTH_REQUEST_ID, AUTH, 0) + sized(b"digest") + sized(f"waybill:{SECRET}".encode()),
+                    struct.pack(">iii", AUTH_REQUEST_ID, AUTH, 0) + sized(b"digest") + sized(login.encode()),
                     struct.pack(">ii", 1, operation) + sized(f"/waybill/{key}".encode()) + arguments)
         host, port = self.address.split(":")
         with socket.create_connection((host, int(port)), TIMEOUT) as connection, connection.makefile("rb") as answers:
@@ -77,6 +85,14 @@ class ZooKeeper(Process):
 
     def put(self, key: str, value: str) -> None:
         self.request(SET_DATA, key, sized(value.encode()) + struct.pack(">i", ANY_VERSION))
+
+    def create(self, key: str, value: str) -> None:
+        """A lasting record that is open to everybody."""
+        everybody = struct.pack(">ii", 1, 31) + sized(b"world") + sized(b"anyone")
+        self.request(CREATE, key, sized(value.encode()) + everybody + struct.pack(">i", 0))
+
+    def remove(self, key: str) -> None:
+        self.request(DELETE, key, struct.pack(">i", ANY_VERSION))
 
     def children(self, key: str) -> list[str]:
         answer, at, keys = self.request(GET_CHILDREN, key), 4, []

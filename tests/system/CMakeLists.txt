@@ -102,13 +102,10 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
 endforeach()
 
 foreach(subject IN ITEMS finalize finalize_steps)
-  foreach(release IN ITEMS 0.1.0 0.2.0)
-    waybill_program_test(${subject}_from_${release}
-      COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
-              --release ${release}
-      PROGRAMS waybill waybilld
-      LABELS system)
-  endforeach()
+  waybill_program_test(${subject}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
+    PROGRAMS waybill waybilld
+    LABELS system)
 endforeach()
 
 add_library(waybill-kill-at-step MODULE kill_at_step.cpp)
@@ -120,6 +117,10 @@ foreach(subject IN ITEMS restore standby)
     PROGRAMS waybill waybilld waybill-kill-at-step
     LABELS system)
 endforeach()
+waybill_program_test(migration
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/migration_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill waybilld waybill-kill-at-step
+  LABELS system)
 waybill_program_test(late_groups
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/late_groups_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld waybill-machine-faults

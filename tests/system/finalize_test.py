@@ -1,10 +1,10 @@
 #!/usr/bin/python3
-"""Data of an earlier release opens whole, and keeps its version and its features until `waybill cluster finalize`,
+"""Data of the previous release opens whole, and keeps its version and its features until `waybill cluster finalize`,
 which runs under traffic on every protocol. The cluster's version survives a ZooKeeper that loses its data.
 
 With --previous, the three nodes first go from that build to this one, back, and up again, one at a time.
 
-Example: tests/system/finalize_test.py --bin build/release/apps --previous ../waybill-0.2.0/build/release/apps
+Example: tests/system/finalize_test.py --bin build/release/apps --previous ../waybill-0.3.0/build/release/apps
 """
 import argparse
 import concurrent.futures
@@ -22,8 +22,8 @@ import pika  # type: ignore[import]
 sys.dont_write_bytecode = True
 import protocol_traffic  # noqa: E402
 import rolling_restart_test as traffic  # noqa: E402
-from release_samples import (CURRENT, RELEASES, Release, channel_to, check_sample, consume_sample, format_of,  # noqa: E402
-                             listeners_of, release_of, single_node, versions)
+from release_samples import (CURRENT, PREVIOUS, Release, channel_to, check_sample, consume_sample, copy_cluster,  # noqa: E402
+                             format_of, listeners_of, single_node, values_in, versions)
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster_up import Cluster  # noqa: E402
@@ -32,37 +32,39 @@ from support.kafka_brokers import produce, take_and_commit  # noqa: E402
 NODES = traffic.NODES
 Clients = list[traffic.Producer | protocol_traffic.Client]
 # `cluster up` starts one program for all nodes. This one runs the build that is linked beside the node's directory.
-# Release 0.1.0 would refuse the alarm's setting as a flag, but ignores the variable.
-CHOOSER = '#!/bin/sh\nexport WAYBILLD_NODE_UPGRADE_ALARM_AFTER=1s\nexec "${2#--node.data-dir=}.build" "$@"\n'
+CHOOSER = '#!/bin/sh\nexec "${2#--node.data-dir=}.build" "$@" --node.upgrade-alarm-after=1s\n'
 
 
-def upgrade_single_node(binaries: pathlib.Path, previous: pathlib.Path | None, release: Release, work: pathlib.Path) -> None:
-    data = shutil.copytree(release.sample("single") / "node", work / "single")
+def upgrade_single_node(binaries: pathlib.Path, previous: pathlib.Path | None, work: pathlib.Path) -> None:
+    data = shutil.copytree(PREVIOUS.sample("single") / "node", work / "single")
     for build in (binaries, previous) if previous else ():
         with single_node(build, data) as (node, at):
-            check_sample(at, release, "single")
+            check_sample(at, PREVIOUS, "single")
     with single_node(binaries, data, "--node.upgrade-alarm-after=1s") as (node, at):
         cli = at.cli
 
         def is_reminded() -> bool:
             return "upgrade-unfinished" in cli.try_call("alarms")[1]
 
-        check_sample(at, release, "single")
+        check_sample(at, PREVIOUS, "single")
+        must("the transaction is still open", values_in(at, "payments") == ["paid"])
         cli.call("cluster", "finalize", "--dry-run")
-        must("nothing has changed yet", versions(cli) == [release.versions] and format_of(data) == release.format, versions(cli))
+        must("nothing has changed yet", versions(cli) == [PREVIOUS.versions] and format_of(data) == PREVIOUS.format,
+             versions(cli))
         listed = cli.call("node", "list")
         must("`node list` names the next step", "waybill cluster finalize" in listed and "downgraded" not in listed, listed)
         until("an alarm reminds of it", is_reminded)
         done = cli.objects("cluster", "finalize")[0]
         until("the alarm clears", lambda: not is_reminded())
         must("it has audited, and raised the version",
-             (done["was"], done["cluster_version"]) == (release.cluster_version, CURRENT.cluster_version) and done["audit"], done)
+             (done["was"], done["cluster_version"]) == (PREVIOUS.cluster_version, CURRENT.cluster_version) and done["audit"],
+             done)
         node.kill()
         node.start()
         must("that is kept", versions(cli) == [CURRENT.versions] and format_of(data) == CURRENT.format, versions(cli))
         must("it may be repeated", "already" in cli.call("cluster", "finalize"))
-        check_sample(at, release, "single")
-        consume_sample(at, release)
+        check_sample(at, PREVIOUS, "single")
+        consume_sample(at, PREVIOUS)
         node.stop()
     if previous:
         status, said = programs.try_run(previous / "waybilld" / "waybilld", f"--node.data-dir={data}", "--http.listen=",
@@ -72,60 +74,7 @@ def upgrade_single_node(binaries: pathlib.Path, previous: pathlib.Path | None, r
     must("the second reader finds no fault", status == 0, faults)
     with programs.a_node(binaries, "new") as (fresh, _):
         must("a new directory has the newest version", versions(fresh) == [CURRENT.versions], versions(fresh))
-    say(f"a single node: version and format {release.versions} until finalize, then {CURRENT.versions}")
-
-
-def compaction_begins(binaries: pathlib.Path, release: Release, work: pathlib.Path) -> None:
-    data = shutil.copytree(release.sample("single") / "node", work / "compacted")
-    with single_node(binaries, data, "--partitions.retention-interval=100ms") as (_, at):
-        def removed() -> int:
-            return int(at.cli.objects("topic", "describe", "table")[0]["partitions"][0]["compaction"]["removed"])
-
-        at.cli.call("topic", "create", "table", "--compact", "--kafka-config=max.compaction.lag.ms=1")
-        at.cli.call("publish", "table", "--key=a", lines="123")
-        status, said = at.cli.try_call("topic", "set", "table", "--partitions=2")
-        must("no topic grows yet", status != 0 and "finalize" in said, said)
-        status, said = at.cli.try_call("cluster", "finalize")
-        must("it names the compacted topic, and asks", status != 0 and "table" in said and "--yes" in said, said)
-        must("until then the topic is whole", versions(at.cli) == [release.versions] and removed() == 0)
-        at.cli.call("cluster", "finalize", "--yes")
-        until("it shrinks", lambda: removed() == 2)
-    say("compaction begins at finalize, after a question")
-
-
-def policies_are_converted(binaries: pathlib.Path, previous: pathlib.Path | None, release: Release,
-                           work: pathlib.Path) -> None:
-    data = shutil.copytree(release.sample("single") / "node", work / "policies")
-    stored = {"mirrored": ("^retry$", {"ha-mode": "all"}, 1), "bounded": ("^retry$", {"max-length": 1}, 0),
-              "expiring": (r"^(?!.*\.parked\z)order", {"message-ttl": 10**9}, 0), "odd": (r"^\u0065vents", {"expires": 10**9}, 0)}
-    with single_node(previous or binaries, data) as (node, at), channel_to(at.amqp) as channel:
-        for name, (pattern, definition, priority) in stored.items():
-            at.cli.call("amqp", "policy", "set", name, pattern, json.dumps(definition), "--priority", str(priority), "--yes")
-        for queue in "retry", "orders.parked", "events":
-            channel.queue_declare(queue, durable=True, arguments={"x-queue-type": "quorum"})
-        for body in "123":
-            channel.basic_publish("", "retry", body)
-    with single_node(binaries, data) as (node, at), channel_to(at.amqp) as channel:
-        def policies() -> list[str | None]:
-            found = {each["name"]: each["policy"] for each in at.cli.objects("amqp", "queues")}
-            return [found[each] or None for each in ("retry", "orders.parked", "events")]
-
-        def waiting() -> int:
-            return int(channel.queue_declare("retry", passive=True).method.message_count)
-
-        planned = at.cli.objects("cluster", "finalize", "--dry-run")[0]
-        changes = [(each["name"], each["policy_after"], each["can_delete_more"]) for each in planned["policy_changes"]]
-        must("the dry run lists what changes", changes == [("orders.parked", "", False), ("retry", "bounded", True)], planned)
-        must("and what cannot", [each["policy"] for each in planned["unconverted_policies"]] == ["odd"], planned)
-        status, said = at.cli.try_call("cluster", "finalize")
-        must("it asks first", status != 0 and "queue retry" in said and "--yes" in said, said)
-        must("until then all is as it was", versions(at.cli) == [release.versions] and waiting() == 3
-             and policies() == ["mirrored", "expiring", "odd"], policies())
-        at.cli.call("cluster", "finalize", "--yes")
-        must("the policies have RabbitMQ's rules", policies() == ["bounded", None, "odd"], policies())
-        until("the limit holds", lambda: waiting() == 1)
-        must("nothing is left to do", at.cli.objects("cluster", "finalize")[0]["converted_policies"] == 0)
-    say("stored policies change their meaning at finalize, after a question")
+    say(f"a single node: version and format {PREVIOUS.versions} until finalize, then {CURRENT.versions}")
 
 
 def choose_build(cluster: Cluster, node: str, build: pathlib.Path) -> None:
@@ -135,13 +84,10 @@ def choose_build(cluster: Cluster, node: str, build: pathlib.Path) -> None:
 
 
 def start_sample(cluster: Cluster, release: Release, build: pathlib.Path, *words: str) -> None:
-    sample, directory = release.sample("cluster"), cluster.directory
-    shutil.copytree(sample / "zookeeper", directory / "zookeeper" / "data")
-    pathlib.Path(shutil.copy(sample / "zookeeper.secret", directory)).chmod(0o600)
+    copy_cluster(release, cluster.directory)
     for node in NODES:
-        shutil.copytree(sample / f"node-{node}", directory / f"node-{node}")
         choose_build(cluster, node, build)
-    chooser = directory / "waybilld"
+    chooser = cluster.directory / "waybilld"
     chooser.write_text(CHOOSER)
     chooser.chmod(0o755)
     cluster.up("--waybilld", chooser, *words)
@@ -201,7 +147,7 @@ def check_mixed(cluster: Cluster) -> None:
         must("an older node stops finalize, whichever node is asked", status == 1 and "older" in said, said)
 
 
-def roll(cluster: Cluster, clients: Clients, release: Release, build: pathlib.Path, kills: bool) -> None:
+def roll(cluster: Cluster, clients: Clients, build: pathlib.Path, kills: bool) -> None:
     for node in NODES:
         choose_build(cluster, node, build)
         for action in ("kill",) if kills else ("stop", "start"):
@@ -210,7 +156,7 @@ def roll(cluster: Cluster, clients: Clients, release: Release, build: pathlib.Pa
         cluster.running(node)
         await_whole(cluster)
         cluster.cli.call("audit", "--deep")
-        check_sample(listeners_of(cluster, node), release, "cluster")
+        check_sample(listeners_of(cluster, node), PREVIOUS, "cluster")
         if len({(cluster.directory / f"node-{each}.build").resolve() for each in NODES}) > 1:
             check_mixed(cluster)
     for log in cluster.directory.glob("node-*.log"):
@@ -219,18 +165,14 @@ def roll(cluster: Cluster, clients: Clients, release: Release, build: pathlib.Pa
     say(f"all nodes run {build}")
 
 
-def finalize(cluster: Cluster, clients: Clients, release: Release) -> None:
+def finalize(cluster: Cluster, clients: Clients) -> None:
     cli, directories = cluster.cli, [cluster.directory / f"node-{node}" for node in NODES]
-    if not release.has_kafka:
-        until("Kafka's clients are refused, and the log says why",
-              lambda: programs.try_run("kcat", "-b", cluster.kafka[0], "-L", "-m", "1")[0] != 0
-              and "Kafka's protocol" in (cluster.directory / "node-1.log").read_text())
     cluster.do("stop", "3")
     status, said = cli.try_call("cluster", "finalize")
     must("an absent node stops it by name", status == 1 and "node 3 has replicas" in said.lower(), said)
     cluster.do("start", "3")
     await_whole(cluster)
-    must("no node was marked", versions(cli) == [release.versions] * 3 and {*map(format_of, directories)} == {release.format},
+    must("no node was marked", versions(cli) == [PREVIOUS.versions] * 3 and {*map(format_of, directories)} == {PREVIOUS.format},
          versions(cli))
     until("the preferred leaders lead again", lambda: all(
         each["state"] == "leading" and each["leader"] == each["replicas"][0] for each in cli.objects("partition", "list")))
@@ -242,7 +184,7 @@ def finalize(cluster: Cluster, clients: Clients, release: Release) -> None:
     until("the console no longer offers it", lambda: awaiting_finalize(cluster) == [False] * 3)
     await_confirms(clients)
     must("no leader has changed", epochs == [each["epoch"] for each in cli.objects("partition", "list")])
-    check_sample(listeners_of(cluster), release, "cluster")
+    check_sample(listeners_of(cluster), PREVIOUS, "cluster")
     say("finalized under traffic")
 
 
@@ -274,18 +216,17 @@ def version_is_written_back(cluster: Cluster) -> None:
     say("the version outlives ZooKeeper's data")
 
 
-def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | None, release: Release,
-            stack: contextlib.ExitStack) -> None:
+def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | None, stack: contextlib.ExitStack) -> None:
     cli, work = cluster.cli, cluster.directory.parent
-    start_sample(cluster, release, previous or binaries)
+    start_sample(cluster, PREVIOUS, previous or binaries)
     await_whole(cluster)
     if not previous:
         lone_node_routes_nothing(cluster)
-    elif release.has_kafka:
+    else:
         said = cli.call("cluster", "finalize") + cli.call("node", "list")
         must("the new command finds nothing to do before a node is upgraded",
-             f"already finalized (cluster version {release.cluster_version})" in said and "not finalized" not in said, said)
-    check_sample(listeners_of(cluster), release, "cluster")
+             f"already finalized (cluster version {PREVIOUS.cluster_version})" in said and "not finalized" not in said, said)
+    check_sample(listeners_of(cluster), PREVIOUS, "cluster")
     cli.call("topic", "create", traffic.TOPIC, "--partitions", "3")
     older = programs.CommandLine(previous or binaries, 1)
     older.environment = cli.environment
@@ -294,14 +235,13 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     for process in [each.process for each in producers] + [each.process for each in consumers]:
         stack.callback(process.kill)
     other_protocols = protocol_traffic.Traffic(cli, cluster.amqp, cluster.http_addresses(), stack)
-    if release.has_kafka:
-        other_protocols.add_kafka(",".join(cluster.kafka), stack)
+    other_protocols.add_kafka(",".join(cluster.kafka), stack)
     clients: Clients = [*producers, *other_protocols.clients]
     await_confirms(clients)
     if previous:
         for build, kills in ((binaries, False), (previous, True), (binaries, True)):
-            roll(cluster, clients, release, build, kills)
-    finalize(cluster, clients, release)
+            roll(cluster, clients, build, kills)
+    finalize(cluster, clients)
     say(f"{other_protocols.end(work)} messages over the other protocols meanwhile: each confirmed and consumed")
     for producer in producers:
         producer.end()
@@ -312,7 +252,7 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
     stored = json.loads(cli.call("audit", traffic.TOPIC, "--deep", "--json").splitlines()[-1])["confirmed"]
     must("every line is stored once", stored == len(lines), (stored, len(lines)))
     say(f"{len(lines)} lines meanwhile: each confirmed, stored once, proved and consumed")
-    consume_sample(listeners_of(cluster), release)
+    consume_sample(listeners_of(cluster), PREVIOUS)
     a_kafka_group_outlives_a_rolling_restart(cluster)
     version_is_written_back(cluster)
 
@@ -320,20 +260,14 @@ def upgrade(cluster: Cluster, binaries: pathlib.Path, previous: pathlib.Path | N
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, required=True, help="the build's apps folder")
-    start = parser.add_mutually_exclusive_group(required=True)
-    start.add_argument("--release", choices=RELEASES, help="the release whose samples are upgraded")
-    start.add_argument("--previous", type=pathlib.Path, help="the apps folder of a build of such a release")
+    parser.add_argument("--previous", type=pathlib.Path, help=f"the apps folder of a build of {PREVIOUS.name}")
     options = parser.parse_args()
-    release = release_of(options.previous) if options.previous else RELEASES[options.release]
     with tempfile.TemporaryDirectory(prefix="waybill-finalize-") as directory, contextlib.ExitStack() as stack:
         work = pathlib.Path(directory)
-        upgrade_single_node(options.bin, options.previous, release, work)
-        if release.has_kafka:
-            policies_are_converted(options.bin, options.previous, release, work)
-            compaction_begins(options.bin, release, work)
+        upgrade_single_node(options.bin, options.previous, work)
         cluster = Cluster(options.bin, work / "cluster")
         stack.callback(cluster.end_if_alive, signal.SIGTERM)
-        upgrade(cluster, options.bin, options.previous, release, stack)
+        upgrade(cluster, options.bin, options.previous, stack)
 
 
 if __name__ == "__main__":

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A directory of format version 1 opens whole, is of version 2 afterwards, and takes more. The second reader agrees with
+"""A directory of format version 1 opens whole, is of version 4 afterwards, and takes more. The second reader agrees with
 the audit on the old directory and on the mixed one.
 
 Example: tests/system/first_format_test.py --bin build/release/apps
@@ -31,7 +31,7 @@ def main() -> None:
             status, books = cli.audit()
             wrong = programs.differences({("orders", 0): books["orders", 0]}, old) + faults
             must("the audit finds what the second reader found before", status == 0 and not wrong, wrong)
-            must("it is of version 2", (data / "FORMAT").read_text() == "waybill data directory, version 2\n")
+            must("it is of version 4", (data / "FORMAT").read_text() == "waybill data directory, version 4\n")
             cli.call("publish", "orders", "--receipts", work / "receipts", lines=NEW)
             node.kill()
             node.start()
@@ -49,7 +49,7 @@ def main() -> None:
         kinds = [(each["in"], each["state"]) for each in json.loads(programs.run(programs.READER, "--json", data))["generations"]]
         must("the old generation is sealed, and the new one has segments",
              kinds == [("its database", "sealed"), ("segments", "active")], kinds)
-        say(f"a directory of version 1: whole, then version 2, with {len(NEW)} messages more")
+        say(f"a directory of version 1: whole, then version 4, with {len(NEW)} messages more")
 
 
 if __name__ == "__main__":

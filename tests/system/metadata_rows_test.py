@@ -14,8 +14,8 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from finalize_test import await_whole, start_sample  # noqa: E402
-from release_samples import CURRENT, RELEASES, channel_to, format_of, versions  # noqa: E402
+from finalize_test import start_sample  # noqa: E402
+from release_samples import CURRENT, PREVIOUS, channel_to, format_of, versions  # noqa: E402
 from support import cluster_up, kafka_brokers  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster import Cluster, a_cluster  # noqa: E402
@@ -173,21 +173,8 @@ def an_outdated_standby_revives_no_policy(binaries: pathlib.Path, work: pathlib.
     say("an outdated standby revives no policy")
 
 
-def nor_does_one_of_an_unfinalized_cluster(binaries: pathlib.Path, work: pathlib.Path) -> None:
-    """There, policies have no revisions."""
-    source, site = cluster_up.Cluster(binaries, work / "source"), Cluster(binaries, work)
-    try:
-        start_sample(source, RELEASES["0.2.0"], binaries)
-        await_whole(source)
-        newest = change_policies_between_standbys(source.cli, site)
-    finally:
-        source.end_if_alive(signal.SIGTERM)
-    take_over(site, newest)
-    say("nor does one of an unfinalized cluster")
-
-
 def empty_nodes_finalize_nothing(binaries: pathlib.Path, work: pathlib.Path) -> None:
-    release, cluster = RELEASES["0.2.0"], cluster_up.Cluster(binaries, work / "cluster")
+    release, cluster = PREVIOUS, cluster_up.Cluster(binaries, work / "cluster")
     try:
         start_sample(cluster, release, binaries)
         for name in "1", "2", "3", ZOOKEEPER:
@@ -210,7 +197,7 @@ def empty_nodes_finalize_nothing(binaries: pathlib.Path, work: pathlib.Path) -> 
 def main() -> None:
     binaries = parse_bin(__doc__)
     for scene in (every_row_outlives_zookeeper, one_node_serves_amqp, an_outdated_standby_revives_no_policy,
-                  nor_does_one_of_an_unfinalized_cluster, empty_nodes_finalize_nothing):
+                  empty_nodes_finalize_nothing):
         with tempfile.TemporaryDirectory(prefix="waybill-metadata-") as folder:
             scene(binaries, pathlib.Path(folder))
 

@@ -1,18 +1,19 @@
 #!/usr/bin/python3
 """What the samples in tests/format/samples hold: how a release writes them, and how a test checks them.
 
-As a program, it writes the samples of the build's data format, and refuses to replace one.
+As a program, it writes the samples of the previous release with a build of it, and refuses to replace one.
 
-Example: tests/system/release_samples.py --bin ../waybill-0.2.0/build/release/apps
+Example: tests/system/release_samples.py --bin ../waybill-0.3.0/build/release/apps
 """
 import contextlib
 import dataclasses
+import json
 import pathlib
 import shutil
 import signal
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Any
 
 import confluent_kafka  # type: ignore[import]
@@ -25,6 +26,11 @@ from support.cluster_up import Cluster  # noqa: E402
 
 SAMPLES = programs.READER.parent / "samples"
 CLICKS = ["home", "search", "basket", "checkout"]
+TABLE = ["first", "second", "last"]  # the values of one key
+PURGED = ["purged 1", "purged 2"]
+TRASHED = [("returns", "refunds", PURGED), ("drafts", "editors", ["draft"])]  # topic, group, messages
+KEYS = "abcdefgh"
+FOR_EVER = "10000d"  # the longest that the command takes: a sample's trash must not expire
 KAFKA_GROUP = "night shift"
 USER, PASSWORD = "shop", "opens-only-the-samples"  # a sample without users takes any login
 # They name the machine or the process, or a start writes them again.
@@ -36,6 +42,8 @@ class Release:
     name: str
     cluster_version: int
     format: int
+    suffix: str = ""  # of its samples' names
+    is_standby: bool = False  # it has no deleted topics
 
     @property
     def versions(self) -> tuple[int, int]:
@@ -46,13 +54,19 @@ class Release:
         """Also backups, filters, transactional messages, virtual hosts, policies and streams."""
         return self.cluster_version >= 10
 
+    @property
+    def has_trash(self) -> bool:
+        """Also transactions, growth and compaction."""
+        return self.cluster_version >= 11
+
     def sample(self, kind: str) -> pathlib.Path:
-        """@param kind `single` or `cluster`"""
-        return SAMPLES / f"{kind}-{self.format}"
+        """@param kind `single`, `cluster` or `archive`"""
+        return SAMPLES / f"{kind}-{self.format}{self.suffix}"
 
 
-RELEASES = {each.name: each for each in (Release("0.1.0", 9, 2), Release("0.2.0", 10, 3))}
-CURRENT = Release("0.3.0", 11, 4)
+PREVIOUS, CURRENT = Release("0.3.0", 11, 4), Release("0.4.0", 12, 5)
+RELEASES = {each.name: each for each in (Release("0.1.0", 9, 2), Release("0.2.0", 10, 3), PREVIOUS)}
+UNFINALIZED = Release("0.3.0", 10, 3, "-unfinalized")  # it has run on the samples of 0.2.0
 
 
 @dataclasses.dataclass(frozen=True)
@@ -60,16 +74,6 @@ class Listeners:
     cli: programs.CommandLine
     amqp: str
     kafka: str
-
-
-def name_of(binaries: pathlib.Path) -> str:
-    return programs.run(binaries / "waybilld" / "waybilld", "--version").split()[-1]
-
-
-def release_of(binaries: pathlib.Path) -> Release:
-    name = name_of(binaries)
-    must(f"{binaries} has a build of {' or '.join(RELEASES)}", name in RELEASES, name)
-    return RELEASES[name]
 
 
 def format_of(data: pathlib.Path) -> int:
@@ -81,6 +85,21 @@ def versions(cli: programs.CommandLine) -> list[tuple[int, int]]:
     return [(each["cluster_version"], each["format"]) for each in cli.objects("node", "list")]
 
 
+def removed_by_compaction(cli: programs.CommandLine, topic: str) -> int:
+    return int(cli.objects("topic", "describe", topic)[0]["partitions"][0]["compaction"]["removed"])
+
+
+def values_in(at: Listeners, topic: str) -> list[str]:
+    return [value for _, value in kafka_brokers.values_of(kafka_brokers.read_partition(at.kafka, topic))]
+
+
+def transactional_producer(at: Listeners) -> Any:
+    producer = confluent_kafka.Producer({"bootstrap.servers": at.kafka, "transactional.id": "till", "log_level": 0,
+                                         "transaction.timeout.ms": 3_600_000})
+    producer.init_transactions(TIMEOUT)
+    return producer
+
+
 def listeners_of(cluster: Cluster, node: str = "1") -> Listeners:
     return Listeners(cluster.cli, cluster.amqp[int(node) - 1], cluster.kafka[int(node) - 1])
 
@@ -89,13 +108,11 @@ def listeners_of(cluster: Cluster, node: str = "1") -> Listeners:
 def single_node(binaries: pathlib.Path, data: pathlib.Path, *flags: str) -> Iterator[tuple[programs.Node, Listeners]]:
     """A started node with every listener. Its log is beside `data`."""
     port, amqp, kafka = programs.free_port(), f"127.0.0.1:{programs.free_port()}", f"127.0.0.1:{programs.free_port()}"
-    listeners = [f"--amqp.listen={amqp}", *([] if name_of(binaries) == "0.1.0" else [f"--kafka.listen={kafka}"])]
-    node = programs.Node(binaries, data, port, data.with_suffix(".log"), "--storage.disk-free-min=0", *listeners, *flags)
+    node = programs.Node(binaries, data, port, data.with_suffix(".log"), "--storage.disk-free-min=0", *flags,
+                         listeners={"amqp": amqp, "kafka": kafka})
     try:
         node.start()
-        cli = programs.CommandLine(binaries, port)
-        cli.call("topic", "list")  # once it answers, it listens everywhere
-        yield node, Listeners(cli, amqp, kafka)
+        yield node, Listeners(node.waybill, amqp, kafka)
     finally:
         node.kill_if_alive()
 
@@ -124,10 +141,11 @@ def check_sample(at: Listeners, release: Release, kind: str) -> None:
     must("the binding routes", cli.audit()[1]["mail", 0]["confirmed"] == books["mail", 0]["confirmed"] + 1)
     if release.has_kafka:
         check_features(at)
+    if release.has_trash:
+        check_features_of_0_3(at, release)
 
 
 def check_features(at: Listeners) -> None:
-    """Each of these requests is refused below cluster version 10."""
     cli = at.cli
     records = kafka_brokers.read_partition(at.kafka, "clicks")
     must("Kafka's records are there", kafka_brokers.values_of(records) == list(enumerate(CLICKS)), records)
@@ -142,6 +160,20 @@ def check_features(at: Listeners) -> None:
     must("the virtual host has its policy", policies == [("bounded", {"max-length": 100})], policies)
     cli.call("amqp", "policy", "set", "bounded", "^jobs$", '{"max-length": 100}', "--vhost", "shop")
     cli.call("user", "set", "archiver", "--backup")
+
+
+def check_features_of_0_3(at: Listeners, release: Release) -> None:
+    cli = at.cli
+    trash = {(each["topic"], each["cause"], each["messages"]) for each in cli.objects("trash", "list")}
+    must("the purged messages are in the trash", ("returns", "purge", len(PURGED)) in trash, trash)
+    must("and so is the deleted topic", ("drafts", "topic-deleted", 1) in trash or release.is_standby, trash)
+    prices = kafka_brokers.values_of(kafka_brokers.read_partition(at.kafka, "prices"))
+    must("the compacted topic has its last value", prices == [(2, TABLE[-1])] and removed_by_compaction(cli, "prices") == 2,
+         prices)
+    grown = cli.objects("topic", "describe", "parcels")[0]
+    must("the grown topic knows its past", len(grown["partitions"]) == 4 and grown["earlier_partition_counts"] == [2], grown)
+    payments = values_in(at, "payments")  # the timeout begins again at each start
+    must("the open transaction shows nothing", payments in (["paid"], ["paid", "later"]), payments)
 
 
 def consume_sample(at: Listeners, release: Release) -> None:
@@ -162,6 +194,17 @@ def consume_sample(at: Listeners, release: Release) -> None:
         channel.basic_qos(prefetch_count=1)
         first = next(channel.consume("ledger", arguments={"x-stream-offset": "first"}, inactivity_timeout=TIMEOUT))[2]
         must("the stream has its message", first == b"opening balance", first)
+    if not release.has_trash:
+        return
+    for topic, group, lines in TRASHED[:1] if release.is_standby else TRASHED:
+        at.cli.call("trash", "restore", topic)
+        must(f"{topic} comes back from the trash", (found := drain(topic, group)) == lines, found)
+    transactional_producer(at)  # it rolls back what its predecessor has left open
+    until("the transaction holds nothing back", lambda: values_in(at, "payments") == ["paid", "later"],
+          details=lambda: values_in(at, "payments"))
+    found = drain("parcels", "couriers")
+    must("each key keeps its order across the growth", len(found) == 2 * len(KEYS) and all(
+        [each for each in found if each[0] == key] == [f"{key} before", f"{key} after"] for key in KEYS), found)
 
 
 # ------------------------------------------------------------------ writing
@@ -202,26 +245,83 @@ def fill_features(at: Listeners) -> None:
     cli.call("user", "add", "archiver", "--token", "--backup")
 
 
-def write_single(binaries: pathlib.Path, sample: pathlib.Path, work: pathlib.Path) -> None:
-    sample.mkdir()
+def fill_features_of_0_3(at: Listeners) -> None:
+    cli = at.cli
+    for topic, group, lines in TRASHED:
+        cli.call("topic", "create", topic, "--partitions", "1", "--trash", FOR_EVER)
+        cli.call("group", "set", topic, group)
+        cli.call("publish", topic, lines=lines)
+    cli.call("topic", "purge", "returns", "--yes")
+    cli.call("topic", "delete", "drafts", "--yes")
+    cli.call("topic", "create", "prices", "--partitions", "1", "--compact", "--kafka-config=max.compaction.lag.ms=1")
+    cli.call("publish", "prices", "--key=a", lines=TABLE)
+    until("the topic is compacted", lambda: removed_by_compaction(cli, "prices") == 2)
+    cli.call("topic", "create", "parcels", "--partitions", "2")
+    cli.call("group", "set", "parcels", "couriers", "--ordered")
+    cli.call("publish", "parcels", "--key-field", "1", lines=[f"{key} before" for key in KEYS])
+    cli.call("topic", "set", "parcels", "--partitions", "4", "--grace", "0")
+    cli.call("publish", "parcels", "--key-field", "1", lines=[f"{key} after" for key in KEYS])
+
+
+def leave_transaction_open(at: Listeners) -> Any:
+    """@returns its producer"""
+    at.cli.call("topic", "create", "payments", "--partitions", "1", "--keep", FOR_EVER)
+    producer = transactional_producer(at)
+    for value in "paid", "never committed":
+        producer.begin_transaction()
+        producer.produce("payments", value, partition=0)
+        must("the record is answered", producer.flush(TIMEOUT) == 0)
+        if value == "paid":
+            producer.commit_transaction(TIMEOUT)
+    at.cli.call("publish", "payments", "--body", "later")
+    return producer
+
+
+def fill_released(at: Listeners, sample: pathlib.Path, back_up: Callable[[], object]) -> Any:
+    fill_basics(at, sample / "receipts.txt")
+    back_up()  # so that the archive has a second file, which names the first
+    fill_features(at)
+    fill_features_of_0_3(at)
+    return leave_transaction_open(at)
+
+
+def fill_unfinalized(at: Listeners, _: pathlib.Path, __: Callable[[], object]) -> None:
+    """What deletes more from cluster version 11 on."""
+    kafka_brokers.create_topic(at.kafka, "table",
+                               settings={"cleanup.policy": "compact", "max.compaction.lag.ms": "1", "retention.ms": "1"})
+    at.cli.call("publish", "table", "--key=a", lines=TABLE)
+    stored = {"mirrored": ("^retry$", {"ha-mode": "all"}, 1), "bounded": ("^retry$", {"max-length": 1}, 0),
+              "expiring": (r"^(?!.*\.parked\z)order", {"message-ttl": 10**9}, 0),
+              "odd": (r"^\u0065vents", {"expires": 3 * 10**11}, 0)}
+    for name, (pattern, definition, priority) in stored.items():
+        at.cli.call("amqp", "policy", "set", name, pattern, json.dumps(definition), "--priority", str(priority), "--yes")
+    with channel_to(at.amqp) as channel:
+        for queue in "retry", "orders.parked", "events":
+            channel.queue_declare(queue, durable=True, arguments={"x-queue-type": "quorum"})
+        for body in "123":
+            channel.basic_publish("", "retry", body)
+
+
+Fill = Callable[[Listeners, pathlib.Path, Callable[[], object]], Any]  # returns what must live until the nodes stop
+
+
+def write_single(binaries: pathlib.Path, sample: pathlib.Path, fill: Fill, work: pathlib.Path) -> None:
     with single_node(binaries, work / "node", "--node.id=depot") as (node, at):
-        fill_basics(at, sample / "receipts.txt")
-        fill_features(at)
+        _ = fill(at, sample, lambda: None)
         node.stop()
     shutil.copytree(work / "node", sample / "node", ignore=LEFT_OUT)
 
 
-def write_cluster(binaries: pathlib.Path, sample: pathlib.Path, archive: pathlib.Path, work: pathlib.Path) -> None:
-    sample.mkdir()
-    cluster = Cluster(binaries, work / "cluster")
+def write_cluster(binaries: pathlib.Path, release: Release, fill: Fill, work: pathlib.Path) -> None:
+    sample, cluster = release.sample("cluster"), Cluster(binaries, work / "cluster")
+
+    def back_up() -> None:
+        programs.run(cluster.cli.program, "backup", "run", "archive", "--name", "sample", cwd=work, env=cluster.cli.environment)
+
     try:
         cluster.up()
-        at = listeners_of(cluster)
-        fill_basics(at, sample / "receipts.txt")
-        back_up = (cluster.cli.program, "backup", "run", "archive", "--name", "sample")
-        programs.run(*back_up, cwd=work, env=cluster.cli.environment)
-        fill_features(at)
-        programs.run(*back_up, cwd=work, env=cluster.cli.environment)  # a second file, which names the first
+        _ = fill(listeners_of(cluster), sample, back_up)
+        back_up()
         cluster.cli.call("backup", "forget", "sample")  # it would be late in every test
         until("every replica is in sync", lambda: all(
             len(each["in_sync"]) == len(each["replicas"]) for each in cluster.cli.objects("partition", "list")))
@@ -233,19 +333,40 @@ def write_cluster(binaries: pathlib.Path, sample: pathlib.Path, archive: pathlib
     shutil.copytree(cluster.directory / "zookeeper" / "data" / "version-2", sample / "zookeeper" / "version-2")
     for log in sample.glob("zookeeper/version-2/log.*"):  # ZooKeeper preallocates 64 MiB of zeros
         log.write_bytes(log.read_bytes().rstrip(b"\0") + bytes(64))
-    if not archive.exists():
-        shutil.copytree(work / "archive", archive, ignore=LEFT_OUT)
+    shutil.copytree(work / "archive", release.sample("archive"), ignore=LEFT_OUT)
+
+
+def copy_cluster(release: Release, directory: pathlib.Path) -> None:
+    """Into the directory of a `cluster up`."""
+    sample = release.sample("cluster")
+    shutil.copytree(sample / "zookeeper", directory / "zookeeper" / "data")
+    pathlib.Path(shutil.copy(sample / "zookeeper.secret", directory)).chmod(0o600)
+    for node in sample.glob("node-?"):
+        shutil.copytree(node, directory / node.name)
+
+
+def write_samples(binaries: pathlib.Path, release: Release, fill: Fill, start: Release | None) -> None:
+    with tempfile.TemporaryDirectory(prefix="waybill-samples-") as directory:
+        work = pathlib.Path(directory)
+        for kind in "single", "cluster":
+            must("a released sample is never replaced", not release.sample(kind).exists(), str(release.sample(kind)))
+            release.sample(kind).mkdir()
+            if start:
+                shutil.copy(start.sample(kind) / "receipts.txt", release.sample(kind))
+        if start:
+            shutil.copytree(start.sample("single") / "node", work / "node")
+            copy_cluster(start, work / "cluster")
+        write_single(binaries, release.sample("single"), fill, work)
+        write_cluster(binaries, release, fill, work)
+    say(f"wrote {release.sample('*')}")
 
 
 def main() -> None:
     binaries = programs.parse_bin(__doc__).resolve()
-    release = release_of(binaries)
-    single, cluster = release.sample("single"), release.sample("cluster")
-    must("a released sample is never replaced", not single.exists() and not cluster.exists(), str(single))
-    with tempfile.TemporaryDirectory(prefix="waybill-samples-") as directory:
-        write_single(binaries, single, pathlib.Path(directory))
-        write_cluster(binaries, cluster, SAMPLES / "archive-1", pathlib.Path(directory))
-    say(f"wrote {single} and {cluster}")
+    name = programs.run(binaries / "waybilld" / "waybilld", "--version").split()[-1]
+    must(f"{binaries} has a build of {PREVIOUS.name}", name == PREVIOUS.name, name)
+    write_samples(binaries, PREVIOUS, fill_released, None)
+    write_samples(binaries, UNFINALIZED, fill_unfinalized, RELEASES["0.2.0"])
 
 
 if __name__ == "__main__":

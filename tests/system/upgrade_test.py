@@ -87,11 +87,11 @@ def the_mixed_data_are_whole(w: World) -> None:
     for number in NODES:
         w.stop(number)
         data = w.files(number) / "lib" / "waybill"
-        must("it is of version 2", (data / "FORMAT").read_text() == "waybill data directory, version 2\n")
+        must("it is of version 4", (data / "FORMAT").read_text() == "waybill data directory, version 4\n")
         totals = second_reader(data, f"mixed-{number}")
         must("the second reader agrees with the audit", all(totals[place]["live"] == confirmed[place] for place in confirmed),
              (totals, confirmed))
-    say("each directory is of version 2 now, and the second reader agrees on its old and new generations")
+    say("each directory is of version 4 now, and the second reader agrees on its old and new generations")
 
 
 def the_old_data_are_whole(w: World) -> None:

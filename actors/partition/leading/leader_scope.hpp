@@ -38,9 +38,6 @@ private:
   [[nodiscard]] bool is_disk_short() const override { return node->is_disk_short; }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return node->pending_bytes; }
   [[nodiscard]] std::uint64_t draw() override { return random_(); }
-  [[nodiscard]] bool has_version_0_3() const override {
-    return node->has_version(cluster_version_0_3);
-  }
 
   std::mt19937_64 random_{std::random_device{}()}; ///< for jitter and instances, never for secrets
 };

@@ -32,13 +32,6 @@ retention_settings changed_retention(retention_settings now, const retention_upd
   return now;
 }
 
-std::optional<failure> check_trash_setting(const retention_update& change,
-                                           const node_context& node) {
-  if (change.trash && *change.trash && !node.has_version(cluster_version_0_3))
-    return needs_version(cluster_version_0_3, "a topic's setting for the trash");
-  return std::nullopt;
-}
-
 kafka_topic_options changed_kafka_options(kafka_topic_options now, const topic_update& change) {
   now.fetch_ignores_times = change.fetch_ignores_times.value_or(now.fetch_ignores_times);
   for (const auto& [name, value] : change.kafka_configs)
@@ -49,10 +42,7 @@ kafka_topic_options changed_kafka_options(kafka_topic_options now, const topic_u
   return now;
 }
 
-std::optional<failure> check_kafka_options(const kafka_topic_options& options,
-                                           const node_context& node) {
-  if (options != kafka_topic_options{} && !node.has_version(cluster_version_0_2))
-    return needs_version(cluster_version_0_2, "a topic with settings for Kafka's clients");
+std::optional<failure> check_kafka_options(const kafka_topic_options& options) {
   if (options.partitioner > key_partitioner::murmur2)
     return failure{ec::bad_argument, "a topic's partitioner must be fnv1a or murmur2"};
   std::size_t bytes = 0;
@@ -160,9 +150,7 @@ std::optional<failure> topic_desk::check_create(const std::string& name,
         return failure{ec::partition_offline,
                        "this node has replicas of " + name +
                            " that await adoption: run `waybill cluster adopt`, and try again"};
-  if (auto why = check_trash_setting(wish.retention, *all_.scope.node))
-    return why;
-  if (auto why = check_kafka_options(wish.kafka, *all_.scope.node))
+  if (auto why = check_kafka_options(wish.kafka))
     return why;
   return check_replicas(wish);
 }
@@ -337,8 +325,6 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
     return failure{ec::overloaded, "the topic is being changed; try again"};
   if (auto why = objection_to(changed_retention(t.record.retention, change.retention)))
     return failure{ec::bad_argument, *std::move(why)};
-  if (auto why = check_trash_setting(change.retention, *all_.scope.node))
-    return why;
   // The change would make a limit the newest that another node may know to be lifted.
   if (const auto& now = t.record.retention; all_.scope.is_clustered() &&
                                             all_.topics.is_in_doubt() &&
@@ -349,14 +335,13 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
                    "is current: try again, or set that too"};
   // Likewise for compaction. But it must remain possible to lift a maximum.
   if (all_.scope.is_clustered() && all_.topics.is_in_doubt() &&
-      all_.scope.node->has_version(cluster_version_0_3) && t.record.retention.age.count() == 0 &&
-      t.record.retention.bytes == 0 &&
+      t.record.retention.age.count() == 0 && t.record.retention.bytes == 0 &&
       is_compacted(changed_kafka_options(t.record.kafka, change)) &&
       !is_compacted(changed_kafka_options({}, change)))
     return failure{ec::overloaded, "this node cannot tell yet whether the topic is still "
                                    "compacted: try again, or turn that off first"};
   if (const auto next = changed_kafka_options(t.record.kafka, change); next != t.record.kafka)
-    if (auto why = check_kafka_options(next, *all_.scope.node))
+    if (auto why = check_kafka_options(next))
       return why;
   if (t.name.starts_with("waybill.") && !is_compacted(t.record.kafka) &&
       is_compacted(changed_kafka_options(t.record.kafka, change)))
@@ -405,7 +390,7 @@ void topic_desk::remove(const std::string& name, answer_to<void> answer) {
   if (found == all_.topics.all().end() ||
       (found->second.record.deleted && !removers_.contains(name)))
     return answer(all_.topics.unknown(name));
-  if (name == transactions_topic && all_.scope.node->has_version(cluster_version_0_3))
+  if (name == transactions_topic)
     return answer(failure{ec::bad_argument,
                           "the topic \"" + name +
                               "\" records the outcomes of transactions, and cannot be deleted"});

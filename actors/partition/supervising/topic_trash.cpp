@@ -89,8 +89,7 @@ void topic_trash::remove(const std::string& name, const topic_removal& how,
   const auto& node = *all_.scope.node;
   if (!t || t->partitions.empty() || t->is_in_trash() || how.is_permanent ||
       name == transactions_topic || (how.id != topic_id{} && how.id != t->record.id) ||
-      keep_of(t->record).count() == 0 || !node.has_version(cluster_version_0_3) ||
-      (!all_.scope.is_clustered() && node.disk_full)) {
+      keep_of(t->record).count() == 0 || (!all_.scope.is_clustered() && node.disk_full)) {
     if (how.id == topic_id{})
       return all_.desk.remove(name, std::move(answer));
     return all_.desk.remove_exactly(name, {how.id}, std::move(answer));

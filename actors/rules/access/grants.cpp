@@ -107,7 +107,7 @@ std::string deed_of(const need& what) {
 result<grant> parse_grant(std::string_view text) {
   const auto space = std::min(text.find(' '), text.size());
   const auto word = text.substr(0, space);
-  // Stored and listed as `look`, the only name that 0.1.0 can read.
+  // It is stored and listed as `look`, which scripts rely on.
   const auto* const known =
       std::ranges::find(verb_names, word == "monitor" ? std::string_view{"look"} : word);
   if (known == verb_names.end())

@@ -301,7 +301,7 @@ std::uint64_t group::digest(bool has_sums) const {
     numbers.push_back(each->count);
     numbers.push_back(has_sums ? each->sum : 0);
   }
-  // Left out while they are 0, so that a replica of release 0.1.0 has the same digest.
+  // Left out while they are 0, so that a state of release 0.1.0 keeps its digest.
   if (counts_.filtered.count + counts_.rolled_back.count > 0)
     numbers.insert(numbers.end(), {counts_.filtered.count, counts_.filtered.sum,
                                    counts_.rolled_back.count, counts_.rolled_back.sum});

@@ -58,7 +58,7 @@ void groups_state::content::discard(group* g, const discard_request& request) {
     for (const auto& range : released)
       unclaimed.remove(range);
   if (request.terms.cause == discard_cause::none)
-    return; // some replica may not know the trash
+    return; // the record is older than the trash
   trash_label label{.group = g != nullptr ? g->name() : std::string{}, .terms = request.terms};
   forget_replaced(label, request, released);
   if (label.terms.until == wall_time{})

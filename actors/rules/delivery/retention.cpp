@@ -140,7 +140,7 @@ message_offset retention::beyond(milliseconds age, std::uint64_t bytes, wall_tim
 
 retention::outlook retention::look(const retention_settings& settings,
                                    std::optional<message_offset> kept_from, wall_time now,
-                                   std::optional<message_offset> first_unread, message_offset end) {
+                                   message_offset first_unread, message_offset end) {
   const auto due = std::min({beyond(settings.age, settings.bytes, now), warned_below_, end});
   outlook seen{beyond(settings.age - settings.age / 5, settings.bytes - settings.bytes / 5, now),
                std::nullopt};
@@ -149,9 +149,8 @@ retention::outlook retention::look(const retention_settings& settings,
   retention_record next{std::max(due, dropped_below_), std::nullopt};
   if (keeps) {
     const auto before = kept_from.value_or(message_offset{});
-    next.kept_from =
-        std::max(std::min(before, first_unread.value_or(before)), beyond(settings.keep, 0, now));
-    next.keeps_unread = first_unread && (!kept_from || next.kept_from < kept_from);
+    next.kept_from = std::max(std::min(before, first_unread), beyond(settings.keep, 0, now));
+    next.keeps_unread = !kept_from || next.kept_from < kept_from;
   }
   if (next.dropped_below > dropped_below_ || next.kept_from != kept_from) {
     dropped_below_ = next.dropped_below;

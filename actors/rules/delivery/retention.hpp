@@ -64,11 +64,11 @@ public:
   };
   /// Messages never go at the first look that finds them endangered: people are warned first.
   /// @param kept_from the partition's current value
-  /// @param first_unread a longer `keep` reaches back to it; none: some replica may not know that
+  /// @param first_unread a longer `keep` reaches back to it
   /// @param end no later message goes
   [[nodiscard]] outlook look(const retention_settings& settings,
                              std::optional<message_offset> kept_from, wall_time now,
-                             std::optional<message_offset> first_unread = {},
+                             message_offset first_unread = {UINT64_MAX},
                              message_offset end = {UINT64_MAX});
 
   /// The end of the messages that the last look found endangered; they may go at the next.

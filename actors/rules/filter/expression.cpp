@@ -161,8 +161,6 @@ result<filter_expression> filter_expression::parse(std::string_view text) {
   return filter_expression{std::move(tree)};
 }
 
-std::string_view filter_expression::syntax_of_0_3() const { return tree_->syntax_of_0_3; }
-
 filter_verdict filter_expression::evaluate(const message_view& message) const {
   filtering::filter_subjects subjects{message, filtering::reading::current};
   return filtering::verdict_of(tree_->root, subjects);

@@ -40,9 +40,6 @@ public:
   /// header was empty. A message that does not match now gets the verdict that it had then.
   [[nodiscard]] filter_verdict evaluate_leniently(const message_view& message) const;
 
-  /// Names something in the text that nodes before 0.3 cannot parse; empty: there is nothing.
-  [[nodiscard]] std::string_view syntax_of_0_3() const;
-
 private:
   explicit filter_expression(std::shared_ptr<const filtering::syntax_tree> tree)
       : tree_{std::move(tree)} {}

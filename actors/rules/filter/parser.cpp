@@ -56,9 +56,7 @@ class filter_parser {
 public:
   filter_parser(std::string_view text, std::vector<token> tokens)
       : text_{text}, tokens_{std::move(tokens)} {
-    if (std::erase_if(tokens_, [](const token& each) { return each.kind == token_kind::comment; }) >
-        0)
-      syntax_of_0_3_ = "a comment";
+    std::erase_if(tokens_, [](const token& each) { return each.kind == token_kind::comment; });
   }
 
   result<syntax_node> parse() {
@@ -69,7 +67,6 @@ public:
       return *error_;
     return root;
   }
-  [[nodiscard]] std::string_view syntax_of_0_3() const { return syntax_of_0_3_; }
 
 private:
   enum class name_side : std::uint8_t { left, right };
@@ -131,12 +128,10 @@ private:
     auto node = name("a condition such as region = 'eu'");
     const bool stands_alone =
         next().is("AND") || next().is("OR") || next().is(")") || next().kind == token_kind::end;
-    if (stands_alone && !is_text) {
-      syntax_of_0_3_ = "a name without a comparison";
+    if (stands_alone && !is_text)
       node.kind = node_kind::is_true;
-    } else {
+    else
       predicate(node);
-    }
     return node;
   }
 
@@ -173,7 +168,6 @@ private:
 
   /// The result is `TRUE` or `FALSE`.
   syntax_node compare_constants(const token& left, const token& comparator) {
-    syntax_of_0_3_ = "a comparison of two constants";
     const auto& right = constant();
     if (left.kind != right.kind)
       fail(right, "compare a constant with the name of a header, or with a constant of its type");
@@ -239,7 +233,6 @@ private:
   }
 
   void substring(syntax_node& node, node_kind kind) {
-    syntax_of_0_3_ = "CONTAINS, STARTSWITH or ENDSWITH";
     node.kind = kind;
     add_value(node, constant_of(token_kind::string, "a string in single quotes"));
   }
@@ -251,8 +244,6 @@ private:
       fail_expecting("a number, a string in single quotes, TRUE or FALSE");
     else if (++values_ > values_max)
       fail(next(), "it has more than " + std::to_string(values_max) + " constants");
-    else if (next().kind == token_kind::number && next().digits() != next().text)
-      syntax_of_0_3_ = "a number that ends in L";
     return take();
   }
 
@@ -339,7 +330,6 @@ private:
   std::size_t next_ = 0;
   std::size_t depth_ = 0;
   std::size_t values_ = 0;
-  std::string_view syntax_of_0_3_{};
   std::optional<failure> error_{};
 };
 
@@ -354,7 +344,6 @@ result<void> parse_syntax(syntax_tree& tree) {
   if (!root)
     return root.error();
   tree.root = std::move(*root);
-  tree.syntax_of_0_3 = parser.syntax_of_0_3();
   return {};
 }
 

@@ -54,7 +54,6 @@ struct syntax_tree {
 
   const std::string text;
   syntax_node root{};
-  std::string_view syntax_of_0_3{}; ///< as `filter_expression::syntax_of_0_3`
 };
 
 /// Fills the tree from its text. @errors as `filter_expression::parse`

@@ -43,7 +43,7 @@ struct sync_marker {
   marker_number origin{};
 };
 
-/// Release 0.2.0 has markers for AMQP's records alone, and takes part in the same rounds.
+/// Despite the name, the markers are for all records.
 inline constexpr std::string_view marker_prefix = "amqp/nodes/";
 
 [[nodiscard]] std::string to_text(const sync_marker& what);

@@ -100,8 +100,8 @@ public:
   /// What needs no round of recovery, because revisions or evidence decide it.
   /// @pre all news up to a flush was taken
   [[nodiscard]] sync_requests repairs();
-  /// The rest, bindings first: a node of release 0.1.0 refuses messages for an exchange that it
-  /// lacks, but would drop those for a binding.
+  /// The rest, bindings first: a message for a missing exchange is refused, but one for a missing
+  /// binding would be dropped.
   /// @param covered the coordinator has all that this replica had then
   /// @param newest_standby the highest `sync_marker::standby` in the coordinator
   [[nodiscard]] record_changes write_backs(marker_number covered, std::uint64_t newest_standby);

@@ -161,11 +161,6 @@ void sync::take_listing(std::string_view prefix, record_news all) {
   take(all);
 }
 
-void sync::set_running(running_peers now) {
-  if (running_ != running_peers::without_markers) // it may be restarting
-    running_ = now;
-}
-
 // ---- Questions ----------------------------------------------------------------------------------
 
 bool sync::is_marked() const {
@@ -187,8 +182,6 @@ std::vector<std::string> sync::unaware_of(marker_number own) const {
 bool sync::is_known_to_most(marker_number own) const {
   if (own == marker_number{})
     return false;
-  if (running_ == running_peers::without_markers)
-    return true;
   if (!peers().empty())
     return is_majority_without(unaware_of(own).size());
   const bool has_met_others = covered().size() > 1; // all of them have left
@@ -205,7 +198,7 @@ bool sync::has_witnesses() const {
   if (!is_known_to_most(connected_))
     return false;
   const auto unaware = unaware_of(connected_);
-  if (unaware.empty() || running_ == running_peers::without_markers)
+  if (unaware.empty())
     return true;
   auto silent = unaware.size() + (is_blank() ? 1 : 0);
   for (const auto& node : peers()) {

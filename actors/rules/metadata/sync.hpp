@@ -35,11 +35,7 @@ struct sync_options {
 };
 
 /// The other nodes that have a session with the coordinator.
-enum class running_peers : std::uint8_t {
-  none,
-  some,
-  without_markers ///< one runs release 0.1.0, so the node must do without their confirmation
-};
+enum class running_peers : std::uint8_t { none, some };
 
 /// How far the records that a node goes by can be trusted.
 struct sync_status {
@@ -69,7 +65,7 @@ public:
   void take(const record_news& news);
   /// These are all records below the prefix.
   void take_listing(std::string_view prefix, record_news all);
-  void set_running(running_peers now);
+  void set_running(running_peers now) { running_ = now; }
 
   // ---- One step: `begin_step`, a flush of the coordinator, `decide`, its requests, `end_step`.
   // After a failure or an interruption the next step begins anew.

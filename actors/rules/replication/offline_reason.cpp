@@ -2,7 +2,6 @@
 #include "actors/rules/replication/offline_reason.hpp"
 
 #include "actors/rules/replication/election.hpp"
-#include "storage/model/older_peers.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -10,6 +9,11 @@
 namespace waybill {
 
 namespace {
+
+// A partition's description has no field for these findings. The `waybill` command looks for the
+// words, and so does that of 0.3.0, so they must not change.
+constexpr std::string_view older_than_record_words = " is older than ZooKeeper's record";
+constexpr std::string_view advised_leader_words = "The longest log is on node ";
 
 std::string listed_nodes(const std::set<std::string>& nodes, const std::string& between) {
   std::string text;
@@ -21,7 +25,6 @@ std::string listed_nodes(const std::set<std::string>& nodes, const std::string& 
 } // namespace
 
 std::string with_awaited_nodes(std::string reason, const offline_replicas& nodes) {
-  // The usual reasons end in "; repeat", the only ending that nodes of 0.1.0 recognise.
   const std::string_view repeat = reason.ends_with("; try again") ? "; try again" : "; repeat";
   if (!reason.ends_with(repeat) && !reason.ends_with("no leader yet"))
     return reason;
@@ -72,6 +75,18 @@ std::optional<std::string> older_than_record(const std::string& topic, std::uint
          ": " + command + " " + best->first +
          "` continues with it, and `waybill partition force-leader --all` does so for all such "
          "partitions";
+}
+
+bool says_older_than_record(std::string_view reason) {
+  return reason.find(older_than_record_words) != reason.npos;
+}
+
+std::string advised_leader(std::string_view reason) {
+  const auto at = reason.find(advised_leader_words);
+  if (at == reason.npos || !says_older_than_record(reason))
+    return {};
+  reason.remove_prefix(at + advised_leader_words.size());
+  return std::string{reason.substr(0, reason.find(": "))};
 }
 
 } // namespace waybill

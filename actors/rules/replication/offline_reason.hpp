@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace waybill {
@@ -29,5 +30,9 @@ struct offline_replicas {
 [[nodiscard]] std::optional<std::string>
 older_than_record(const std::string& topic, std::uint32_t partition, const partition_record& record,
                   const std::map<std::string, replica_end>& ends);
+/// Whether `older_than_record` has given this reason.
+[[nodiscard]] bool says_older_than_record(std::string_view reason);
+/// The node that such a reason advises to force; empty: it advises none.
+[[nodiscard]] std::string advised_leader(std::string_view reason);
 
 } // namespace waybill

@@ -35,7 +35,7 @@ public:
 
   /// Whether `page_out` may have something to do.
   [[nodiscard]] bool has_work() const;
-  /// Stores and unloads pages. @pre every node has cluster version 11
+  /// Stores and unloads pages.
   void page_out();
 
 private:

@@ -13,8 +13,8 @@ namespace {
 struct version_format {
   std::uint32_t cluster_version, format;
 };
-constexpr std::array<version_format, 3> version_formats{
-    {{cluster_version_0_1, 2}, {cluster_version_0_2, 3}, {cluster_version_0_3, 4}}};
+constexpr std::array<version_format, 4> version_formats{
+    {{9, 2}, {10, 3}, {cluster_version_0_3, 4}, {cluster_version_0_4, 5}}};
 static_assert(version_formats.back().cluster_version == newest_cluster_version &&
               version_formats.back().format == newest_format);
 
@@ -45,6 +45,14 @@ std::uint32_t version_for_format(std::uint32_t format) {
     if (each.format == format)
       return each.cluster_version;
   return newest_cluster_version;
+}
+
+failure cluster_too_old(const std::string& subject, std::uint32_t version) {
+  return {ec::version_unsupported,
+          subject + " cluster version " + std::to_string(version) +
+              ", and a rolling upgrade to this release starts from version 11. Upgrade every node "
+              "to release 0.3.0 and run its `waybill cluster finalize` first. Or stop all nodes, "
+              "and start them with this release, those with data first"};
 }
 
 std::uint32_t upgrade_target(const versions_by_node& running) {

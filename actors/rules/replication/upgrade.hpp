@@ -32,6 +32,10 @@ using versions_by_node = std::map<std::string, node_versions>;
 /// under a program's own `leveldb::Env`, where no format marks an upgrade, so it fits the newest.
 [[nodiscard]] std::uint32_t version_for_format(std::uint32_t format);
 
+/// The refusal of a cluster below `oldest_cluster_version`, with the way forward.
+/// @param subject begins the sentence, such as "the cluster has"
+[[nodiscard]] failure cluster_too_old(const std::string& subject, std::uint32_t version);
+
 /// The version to which an upgrade leads: the highest that any of the nodes can run.
 [[nodiscard]] std::uint32_t upgrade_target(const versions_by_node& running);
 

@@ -32,8 +32,8 @@ void compaction_handler::set(const std::optional<compaction_settings>& settings)
 }
 
 bool compaction_handler::is_allowed() const {
-  return !context_.lead().refusal() && context_.has_version_0_3() &&
-         !context_.retention().is_in_doubt && !context_.closed() && !is_a_disk_full(context_);
+  return !context_.lead().refusal() && !context_.retention().is_in_doubt && !context_.closed() &&
+         !is_a_disk_full(context_);
 }
 
 compaction_limit compaction_handler::limit() const {
@@ -50,8 +50,6 @@ compaction_limit compaction_handler::limit() const {
 std::string compaction_handler::holder() const {
   if (!settings_)
     return {};
-  if (!context_.has_version_0_3())
-    return "`waybill cluster finalize`";
   if (context_.retention().is_in_doubt)
     return "the coordinator";
   return is_a_disk_full(context_) ? "free disk space" : limit().holder;

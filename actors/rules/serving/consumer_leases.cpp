@@ -47,8 +47,6 @@ void consumer_desk::hold(const settle_request& request, const settlement_to& ans
   auto& leases = context_.leases();
   const auto group = leases.group_of(request.consumer);
   auto why = context_.lead().refusal();
-  if (!why)
-    why = context_.no_transactions();
   if (!why && !leases.may_propose())
     why = failure{ec::overloaded,
                   "a seek or purge of " + context_.lead().subject() + " is in progress; try again"};

@@ -20,8 +20,6 @@ bool desk_context::is_disk_full() const {
 }
 
 discard_terms desk_context::discarding(discard_cause cause, const discard_options& options) const {
-  if (!has_version_0_3())
-    return {};
   const bool is_by_setting = options.cause != discard_cause::none;
   discard_terms terms{is_by_setting ? options.cause : cause,
                       is_by_setting ? options.setting : options.user, leader_.stamp()};
@@ -39,7 +37,7 @@ retention_record desk_context::dropping(message_offset end, const discard_terms&
   const bool is_keeping = groups().kept_from().has_value();
   if (!is_keeping && !may_lack_groups_ && retention_.keep == milliseconds{0})
     return {end, std::nullopt, terms};
-  return {end, end, terms, !is_keeping && has_version_0_3()};
+  return {end, end, terms, !is_keeping};
 }
 
 std::optional<failure> desk_context::no_disk_space() const {
@@ -85,13 +83,6 @@ std::optional<failure> desk_context::outdated(std::uint32_t count) const {
   return failure{ec::partitions_changed,
                  "topic \"" + leader_.terms().topic + "\" has grown from " + std::to_string(count) +
                      " to " + std::to_string(appended_count()) + " partitions; try again"};
-}
-
-std::optional<failure> desk_context::no_transactions() const {
-  if (has_version_0_3())
-    return std::nullopt;
-  return failure{ec::overloaded, "the leader of " + leader_.subject() +
-                                     " has not finished the cluster's upgrade; try again"};
 }
 
 failure desk_context::held_by_transaction(const std::string& group) const {

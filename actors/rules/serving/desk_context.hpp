@@ -31,11 +31,10 @@ public:
   [[nodiscard]] bool is_disk_short() const { return node_.is_disk_short(); }
   [[nodiscard]] const retention_settings& retention() const noexcept { return retention_; }
   void set_retention(const retention_settings& settings) { retention_ = settings; }
-  [[nodiscard]] bool has_version_0_3() const { return node_.has_version_0_3(); }
   [[nodiscard]] milliseconds trash_keep() const {
     return retention_.trash.value_or(bounds_.trash.keep);
   }
-  /// For a record that discards now. Without a cause while some node may not know the trash.
+  /// For a record that discards now.
   [[nodiscard]] discard_terms discarding(discard_cause cause, const discard_options& options) const;
   /// For a request that drops the messages below `end`. It never ends the keeping of settled ones.
   [[nodiscard]] retention_record dropping(message_offset end, const discard_terms& terms) const;
@@ -78,8 +77,6 @@ public:
   [[nodiscard]] failure is_splitting() const;
   /// The topic has more partitions than the request was routed by. @param count 0: it has none
   [[nodiscard]] std::optional<failure> outdated(std::uint32_t count) const;
-  /// Another node has begun a transaction before this one has heard of the upgrade.
-  [[nodiscard]] std::optional<failure> no_transactions() const;
   [[nodiscard]] failure held_by_transaction(const std::string& group) const;
   /// The partition is closed, or about to be: for a call that brings messages or consumers.
   [[nodiscard]] std::optional<failure> closed() const;

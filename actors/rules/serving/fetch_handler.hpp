@@ -30,9 +30,6 @@ public:
   /// @errors `bad_argument`: the offset is beyond the log, or beyond an undecided message
   void discard(message_offset before, const discard_options& options,
                const answer_to<found_offset>& answer);
-  void delete_records(message_offset before, const answer_to<found_offset>& answer) {
-    discard(before, {}, answer);
-  }
   /// The first message that is undecided, or that some group waits for and is not due; or else the
   /// log's end. A reader that went past such a message would never get it.
   [[nodiscard]] message_offset high_watermark();

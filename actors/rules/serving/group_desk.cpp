@@ -199,7 +199,7 @@ result<group_record> group_desk::record_for(const std::string& group, const poli
     policy.filter = existing->filter;
     policy.expires = existing->expires;
   } else if (change.filter) {
-    policy.has_strict_filter = !policy.filter.empty() && context_.has_version_0_3();
+    policy.has_strict_filter = !policy.filter.empty();
   }
   if (existing && existing->kind == group_kind::offsets && policy.expires == existing->expires)
     policy.expires = {}; // any use of a Kafka group ends its grace period
@@ -387,8 +387,7 @@ void group_desk::append_seek(const std::string& group, message_offset place,
   if (!target.for_good)
     record.kept_until = skipped_until(context_.lead().stamp(), bounds.skipped_kept);
   record.discard = context_.discarding(discard_cause::seek, {target.user});
-  if (record.discard.cause != discard_cause::none)
-    record.discard.until = record.kept_until; // a seek keeps its own promise
+  record.discard.until = record.kept_until; // a seek keeps its own promise
   const auto unloaded =
       context_.lead().rollbacks().unloaded_in({place, context_.lead().state().next_offset()});
   if (!unloaded)

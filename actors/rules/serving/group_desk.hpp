@@ -35,10 +35,7 @@ public:
     const auto expires = context_.groups().policy_of(group)->expires;
     return expires > milliseconds{0} ? std::min(age, expires) : age;
   }
-  void remove(const std::string& group, answer_to<void> answer) {
-    discard(group, {}, std::move(answer));
-  }
-  /// A removal that says who asks, and why.
+  /// Removes the group.
   void discard(const std::string& group, const discard_options& options, answer_to<void> answer);
   /// The policy and the start that the group has after a restore: its own, or those of its removal.
   [[nodiscard]] group_record restored_as(const std::string& group) const;

@@ -77,7 +77,7 @@ void group_desk::purge_backlog(const purging_ptr& work) {
   const auto unclaimed = work->is_for_all ? groups.unclaimed_below(end) : 0;
   if (unclaimed > 0)
     work->result.groups.push_back({.group = {}, .messages = unclaimed});
-  if (work->only_look || !work->is_for_all || work->terms.cause == discard_cause::none ||
+  if (work->only_look || !work->is_for_all ||
       (unclaimed == 0 && groups.trash().seekable().first_inside({}).value_or(end) >= end))
     return work->answer(work->result);
   if (const auto loaded = context_.lead().rollbacks().load_before(end); !loaded)

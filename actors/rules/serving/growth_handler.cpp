@@ -29,7 +29,7 @@ void growth_handler::look() {
   if (unborn)
     ask(*unborn, request_to(*unborn),
         [this, parent = *unborn](const result<parent_response>& told) {
-          if (told && context_.has_version_0_3())
+          if (told)
             be_born(parent, *told);
         });
   else if (const auto parent = state().parent)
@@ -159,7 +159,6 @@ std::optional<closed_gate> growth_handler::gate_of(const std::string& group) con
 /// A closed partition does not split while its topic may be deleted as an empty one.
 void growth_handler::split(const count_history& counts, milliseconds grace) {
   if (counts.size() < 2 || counts.back() <= context_.appended_count() ||
-      !context_.has_version_0_3() ||
       (context_.closed() && !is_trash_topic_name(context_.lead().terms().topic)))
     return;
   auto& applied = context_.lead().state();

@@ -21,10 +21,6 @@ public:
 
   /// Both answer once committed. Letters that are in another call's hand are `left`.
   void redrive(const std::string& group, const offsets& letters, answer_to<redrive_result> answer);
-  void purge(const std::string& group, const offsets& letters, answer_to<redrive_result> answer) {
-    discard(group, letters, {}, std::move(answer));
-  }
-  /// A purge that says who asks, and why.
   void discard(const std::string& group, const offsets& letters, const discard_options& options,
                answer_to<redrive_result> answer);
 

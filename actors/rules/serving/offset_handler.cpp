@@ -39,7 +39,7 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
     answer(what == kind::read ? resume_position(context_.groups(), group, context_.lead().stamp())
                               : position_of(context_.groups(), group));
   };
-  if (request.what == kind::read && request.is_stable && context_.has_version_0_3())
+  if (request.what == kind::read && request.is_stable)
     return read_stable(request, report);
   // A replaced leader may not know the first commit, and its answer would reset the position.
   if (request.what == kind::read)
@@ -149,17 +149,15 @@ void offset_handler::append_commit(const offset_request& request, const answer_t
   auto& pending = commits_appended_[request.group];
   if (auto doubt = fetches_.check_commit(request.group, record.purged,
                                          pending.empty() ? request.offset : *pending.begin());
-      doubt.cause != discard_cause::none && context_.has_version_0_3()) {
+      doubt.cause != discard_cause::none) {
     record.discard = context_.discarding(doubt.cause, request.discard);
     record.unfetched = std::move(doubt.messages);
   }
   record.metadata = request.metadata;
   record.fence = request.fence;
-  if (context_.has_version_0_3()) {
-    record.leader_epoch = std::max(request.leader_epoch, -1);
-    if (!is_negative(request.offset) && request.offset > lead.log().next_offset())
-      record.leader_epoch = beyond_the_end(record.leader_epoch);
-  }
+  record.leader_epoch = std::max(request.leader_epoch, -1);
+  if (!is_negative(request.offset) && request.offset > lead.log().next_offset())
+    record.leader_epoch = beyond_the_end(record.leader_epoch);
   const auto own = pending.insert(request.offset);
   context_.append(entry_kind::group, record,
                   [this, group = request.group, fence = request.fence, own,
@@ -200,7 +198,7 @@ void offset_handler::remove(const offset_request& request, const answer_to<void>
 /// up the partition's limit that way.
 void offset_handler::detach(const std::string& group, const answer_to<void>& answer) {
   const auto& bounds = context_.bounds();
-  if (bounds.kafka.group_grace == milliseconds{0} || !context_.has_version_0_3() ||
+  if (bounds.kafka.group_grace == milliseconds{0} ||
       context_.groups().group_count() > all_groups_max(bounds.delivery) / 2)
     return groups_.discard(
         group, {.cause = discard_cause::group_expired, .setting = "kafka.group-grace"}, answer);

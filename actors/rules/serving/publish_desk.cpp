@@ -189,7 +189,7 @@ on_commit publish_desk::count_prepared(const publish_request& request) {
 
 void publish_desk::forget_old_producers() {
   constexpr std::size_t kept_min = 1'000;
-  if (is_forgetting_ || context_.lead().refusal() || !context_.has_version_0_3())
+  if (is_forgetting_ || context_.lead().refusal())
     return;
   const auto count = context_.lead().state().sequences().count();
   if (count <= kept_min + kept_min / 4)
@@ -308,8 +308,6 @@ std::optional<failure> publish_desk::objection_to_prepare(std::uint32_t more) co
 }
 
 std::optional<failure> publish_desk::objection_to_part() const {
-  if (auto why = context_.no_transactions())
-    return why;
   if (context_.groups().transactions().parts().range_count() + parts_appended_ >=
       context_.bounds().delivery.undecided_max)
     return failure{ec::overloaded,
@@ -327,10 +325,7 @@ std::optional<failure> publish_desk::no_room_for_rollbacks() const {
                    lead.subject() + " remembers " + std::to_string(ranges) +
                        " ranges of rolled-back messages, and delivery.rolled-back-ranges-max "
                        "allows no more: try again when every group has settled the messages "
-                       "before them (`waybill group list`), and those are decided" +
-                       (context_.has_version_0_3()
-                            ? ""
-                            : "; a topic that keeps them needs `waybill cluster finalize`")};
+                       "before them (`waybill group list`), and those are decided"};
   return std::nullopt;
 }
 

@@ -81,10 +81,9 @@ void retention_watch::look_at_retention() {
   if (!is_due) // a full disk is no obstacle: this entry makes room
     return;
   const auto& groups = context_.groups();
-  const auto unread =
-      context_.has_version_0_3() ? std::optional{first_unread(groups)} : std::nullopt;
-  auto seen = lead.state().keeper().look(in_effect(), groups.kept_from(), now.wall, unread,
-                                         groups.transactions().retention_end());
+  auto seen =
+      lead.state().keeper().look(in_effect(), groups.kept_from(), now.wall, first_unread(groups),
+                                 groups.transactions().retention_end());
   context_.tell(&partition_observer::endangered, seen.endangered_below);
   if (!seen.change || !lead.rollbacks().load_before(seen.change->dropped_below))
     return;

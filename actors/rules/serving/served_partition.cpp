@@ -53,8 +53,6 @@ void served_partition::transact(const transaction_request& request, const moment
   const bool is_for_part = request.what >= kind::open_part;
   if (const auto why = is_for_part ? leader_.refusal() : home_.refusal())
     answer(*why);
-  else if (const auto early = context_.no_transactions())
-    answer(*early);
   else if (leader_.log().uncommitted() >= context_.bounds().partitions.waiting_max)
     answer(context_.too_many_waiting());
   else if (is_for_part)
@@ -100,7 +98,7 @@ void served_partition::turn() {
   expiry_.look();
   trash_.look();
   compaction_.look();
-  if (leader_.rollbacks().has_work() && context_.has_version_0_3() && !context_.is_disk_full())
+  if (leader_.rollbacks().has_work() && !context_.is_disk_full())
     leader_.rollbacks().page_out();
   history_.write_if_due();
   // A leader that stops applies no filter, so one that is due must not wake it again and again.

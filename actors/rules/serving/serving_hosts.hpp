@@ -24,8 +24,6 @@ public:
   /// Of entries of all partitions that wait for the disk.
   [[nodiscard]] virtual std::uint64_t pending_bytes() const = 0;
   [[nodiscard]] virtual std::uint64_t draw() = 0;
-  /// Whether every node can read what release 0.3.0 has introduced, such as the trash.
-  [[nodiscard]] virtual bool has_version_0_3() const = 0;
 
 protected:
   ~node_host() = default;

@@ -81,7 +81,7 @@ void sibling_groups::look_for_groups() {
     return;
   if (!lead.is_coordinator_up() || context_.retention().is_in_doubt)
     awaits_kafka_since_.reset(); // Kafka's coordinator does nothing without its records
-  if (!keeps_since_ && may_be_late_ && grace() > milliseconds{0} && context_.has_version_0_3() &&
+  if (!keeps_since_ && may_be_late_ && grace() > milliseconds{0} &&
       (context_.groups().kept_from() || first_unread(context_.groups()) < lead.log().next_offset()))
     keeps_since_ = steady();
   if (!is_asking_)
@@ -106,7 +106,7 @@ void sibling_groups::ask_if_due() {
   auto& lead = context_.lead();
   if (steady() < asks_at_)
     return lead.wake_at(asks_at_);
-  if (lead.refusal() || context_.closed() || !context_.has_version_0_3())
+  if (lead.refusal() || context_.closed())
     return;
   if (!round_)
     round_ = {.began = steady(), .next = self_ == 0 ? 1U : 0U};

@@ -292,8 +292,6 @@ void transaction_home::look() {
     return;
   const auto now = context_.time().steady;
   if (const auto reset = due_reset()) {
-    if (!context_.has_version_0_3())
-      return lead.wake_at(now + lead.pace().try_again);
     is_resetting_ = true;
     return append({.steps = {{.action = transaction_action::reset, .reset = *reset}}},
                   [this](const result<applied_entry>&) { is_resetting_ = false; });

@@ -1,4 +1,4 @@
-// What is asked of one partition's trash, and the answer. Plain values. Needs cluster version 11.
+// What is asked of one partition's trash, and the answer. Plain values.
 // Source: docs/trash.md.
 #pragma once
 

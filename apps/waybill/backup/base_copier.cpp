@@ -172,18 +172,12 @@ result<void> base_copier::check_vanished(const topic_list& listed) {
   };
   const bool shares_topic =
       std::ranges::any_of(topics_, [&](const auto& each) { return is_there(each.first); });
-  std::optional<result<bool>> has_evidence;
   std::vector<std::string> missing;
   for (const auto& [id, topic] : topics_) {
     if (topic.deleted != wall_time{} || is_there(id))
       continue;
-    if (!has_evidence)
-      has_evidence = source_.proves_deletions();
-    if (!*has_evidence)
-      return has_evidence->error();
-    bool is_deleted =
-        !has_messages(id) || (shares_topic && (began_before_evidence_ || !**has_evidence));
-    if (!is_deleted && **has_evidence) {
+    bool is_deleted = !has_messages(id) || (shares_topic && began_before_evidence_);
+    if (!is_deleted) {
       const auto slice = source_.read_log({topic.name, {id, 0}}, partitions_[{id, 0}].log.end().at);
       is_deleted = !slice && slice.error().code == ec::unknown_topic;
       if (!slice && !is_deleted && slice.error().code != ec::not_found)

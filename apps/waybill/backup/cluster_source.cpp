@@ -117,13 +117,6 @@ result<source_listing> cluster_source::topics(trash deleted) {
   return source_listing{*std::move(listed)};
 }
 
-result<bool> cluster_source::proves_deletions() {
-  const auto nodes = try_ask(cluster_, model::find_nodes_request{});
-  if (!nodes)
-    return nodes.error();
-  return !nodes->empty() && !nodes->front().membership.empty();
-}
-
 result<std::vector<source_topic>> cluster_source::list(trash deleted) {
   if (deleted == trash::left_out)
     return source_topics_of(try_ask(cluster_, model::list_topics_request{}));

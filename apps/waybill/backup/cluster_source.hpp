@@ -57,9 +57,6 @@ public:
   /// leader has just been replaced, or the node has not heard of a new topic. The catalog tells.
   /// It calls `read_log`.
   [[nodiscard]] result<source_listing> topics(trash deleted);
-  /// Whether `unknown_topic` proves a deletion. A node of release 0.2.0 says it of a lost topic
-  /// too.
-  [[nodiscard]] result<bool> proves_deletions();
   /// Needs the coordinator. Read it after `topics`, so that it has their records.
   /// @param epochs replaced on success; may be null
   [[nodiscard]] result<catalog_records> read_catalog(recorded_epochs* epochs = nullptr);

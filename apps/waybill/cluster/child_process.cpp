@@ -19,16 +19,6 @@ failure cannot_start(const launch& what, const std::string& why) {
   return {ec::not_allowed, "`" + what.words.front() + "` cannot be started: " + why + "."};
 }
 
-std::vector<std::string> environment_with(const std::vector<std::string>& variables) {
-  auto all = variables;
-  for (char** each = environ; *each; ++each) {
-    const std::string_view ours{*each}, name = ours.substr(0, ours.find('=') + 1);
-    if (std::ranges::none_of(variables, [name](const auto& one) { return one.starts_with(name); }))
-      all.emplace_back(ours);
-  }
-  return all;
-}
-
 } // namespace
 
 result<child_process> child_process::start(const launch& what) {
@@ -39,7 +29,6 @@ result<child_process> child_process::start(const launch& what) {
     return cannot_start(what, "`" + what.log.string() + "`: " + std::strerror(errno));
   const auto started = spawn({.program = what.words.front(),
                               .arguments = what.words,
-                              .environment = environment_with(what.variables),
                               .directory = what.works_in.string(),
                               .standard = {input.get(), output.get(), output.get()},
                               .death_signal = SIGKILL});

@@ -14,10 +14,9 @@
 namespace waybill::cli::cluster {
 
 struct launch {
-  std::vector<std::string> words;       ///< the program's path, and its arguments
-  std::filesystem::path works_in;       ///< empty: our working directory
-  std::filesystem::path log;            ///< all output is appended to this file
-  std::vector<std::string> variables{}; ///< `NAME=VALUE`, added to our environment
+  std::vector<std::string> words; ///< the program's path, and its arguments
+  std::filesystem::path works_in; ///< empty: our working directory
+  std::filesystem::path log;      ///< all output is appended to this file
 };
 
 /// `exit status 1`, `signal 9, Killed`.

@@ -23,8 +23,7 @@ directory to the new format, and raises the cluster's version. Clients keep work
 cannot be undone. If it is interrupted, run it again.
 
 It also gives the AMQP policies that 0.2.0 has stored RabbitMQ's rules. The dry run lists the queues
-that change by that, and the command asks first if any of them can delete more messages. Likewise
-for topics with cleanup.policy=compact, which 0.2.0 has kept whole.
+that change by that, and the command asks first if any of them can delete more messages.
 Example: waybill cluster finalize --dry-run && waybill cluster finalize)";
 
 std::string version_text(const json& outcome) {
@@ -62,10 +61,6 @@ std::string policies_text(const json& outcome) {
                          each.value("policy_before", ""), each.value("policy_after", ""),
                          each.value("can_delete_more", false)}) +
             "\n";
-  if (const auto topics = outcome["compacted_topics"].get<std::vector<std::string>>();
-      !topics.empty())
-    text += paragraph(
-        "Topics that are compacted once the cluster is finalized: " + joined(topics, ", ") + ".");
   for (const auto& each : outcome["unconverted_policies"])
     text += "The policy " + amqp_name_text(each.value("policy", ""), each.value("vhost", "")) +
             " keeps the rules of 0.2.0 until you set it again: " + each.value("reason", "") + ".\n";
@@ -79,11 +74,6 @@ status finalize(context& c, admin::finalize_options options) {
       c.err.note(change_text(each));
     return confirmed_by_user("Under RabbitMQ's rules for policies, these can delete more messages. "
                              "Continue?");
-  };
-  options.confirm_compaction = [&c](const std::vector<std::string>& topics) {
-    c.err.note("Topics with cleanup.policy=compact: " + joined(topics, ", ") + ".");
-    return confirmed_by_user(
-        "Compaction will remove their superseded messages for good. Continue?");
   };
   std::atomic<std::uint64_t> replicas{0};
   json outcome;

@@ -44,7 +44,7 @@ void member::begin(instant now) {
   started_ = now;
   stays_down_ = killed_by_us_ = false;
   state_ = member_state::starting;
-  auto made = child_process::start({how_.words, how_.works_in, how_.log, how_.variables});
+  auto made = child_process::start({how_.words, how_.works_in, how_.log});
   if (made)
     process_ = *std::move(made);
   else

@@ -53,11 +53,10 @@ process_plan plan_of_node(const plan& p, const programs& with, std::uint16_t num
     made.words.push_back("--amqp.listen=" + loopback(made.amqp_port));
   if (p.kafka_base_port != 0 && !has_setting(with, "kafka.listen=")) {
     made.kafka_port = static_cast<std::uint16_t>(p.kafka_base_port + number);
-    // Release 0.1.0 ignores this variable, but would refuse the option.
-    made.variables.push_back("WAYBILLD_KAFKA_LISTEN=" + loopback(made.kafka_port));
+    made.words.push_back("--kafka.listen=" + loopback(made.kafka_port));
   }
-  if (p.nodes == 1)
-    made.variables.emplace_back("WAYBILLD_COORDINATOR_SINGLE_NODE=true");
+  if (p.nodes == 1 && !has_setting(with, "coordinator.single-node"))
+    made.words.emplace_back("--coordinator.single-node");
   if (!has_setting(with, "coordinator.secret"))
     made.words.push_back("--coordinator.secret-file=" + secret_file_of(p).string());
   for (const auto& setting : with.settings)

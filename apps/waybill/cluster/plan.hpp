@@ -43,7 +43,6 @@ struct process_plan {
   std::uint16_t amqp_port = 0;  ///< for AMQP clients; 0: none, or the caller's setting decides
   int clean_status = 0;         ///< the exit status after SIGTERM
   std::uint16_t kafka_port = 0; ///< as `amqp_port`
-  std::vector<std::string> variables{}; ///< `NAME=VALUE`, added to our environment
 };
 
 [[nodiscard]] process_plan plan_of_zookeeper(const plan& p, const programs& with);

@@ -13,32 +13,6 @@
 
 namespace waybill::cli {
 
-namespace {
-
-/// An older node has no backlog in its list of topics. Such a node tells everything but the
-/// backlog's age.
-std::vector<group_backlog> backlog_of(client& depot, const topic_info& topic) {
-  const bool has_groups =
-      std::ranges::any_of(topic.partitions, [](const auto& p) { return p.groups > 0; });
-  if (!topic.backlog.empty() || !has_groups)
-    return topic.backlog;
-  std::vector<group_backlog> all;
-  for (const auto& group : depot.list_groups(topic.name)) {
-    auto& one = all.emplace_back();
-    one.group = group.name;
-    for (const auto& p : group.partitions) {
-      one.waiting += p.ready;
-      one.with_consumers += p.leased;
-      one.delayed += p.delayed;
-      one.dead += p.dead;
-      one.consumers = std::max(one.consumers, p.consumers);
-    }
-  }
-  return all;
-}
-
-} // namespace
-
 std::string age_text(wall_time since, wall_time now) {
   if (since == wall_time{})
     return "-";
@@ -76,8 +50,8 @@ status list_backlog(context& c) {
   for (const auto& topic : depot.list_topics()) {
     warn_if_incomplete(c, topic);
     queues[topic.name] = queue_text(topic);
-    for (auto& group : backlog_of(depot, topic))
-      all.push_back({topic.name, std::move(group)});
+    for (const auto& group : topic.backlog)
+      all.push_back({topic.name, group});
   }
   sort_backlog(all);
   table t{{{"TOPIC"},

@@ -6,6 +6,7 @@
 #include "apps/waybill/group/backlog.hpp"
 #include "apps/waybill/node/node_can_stop.hpp"
 #include "apps/waybill/node/partition_moves.hpp"
+#include "config/wrap.hpp"
 #include "net/admin/cluster.hpp"
 #include "net/admin/placement.hpp"
 #include "net/admin/requests.hpp"
@@ -18,6 +19,8 @@ namespace {
 /// Empty unless an upgrade is unfinished.
 std::string upgrade_note(const std::vector<node_info>& nodes) {
   const auto version = admin::cluster_version_of(nodes);
+  if (const auto why = admin::why_too_old(nodes))
+    return "\n" + paragraph(sentence(why->detail));
   if (version == 0 || version >= upgrade_target(admin::running_versions(nodes)))
     return {};
   std::vector<std::string> changed;

@@ -35,13 +35,13 @@ std::string can_stop_text(const http_reply& reply, const can_stop_options& optio
                    "http.probe-listen with --http.\n";
   if (reply.status != 200 && reply.status != 409 && reply.status != 503)
     return where + " answers with HTTP status " + std::to_string(reply.status) +
-           ". Check --http; a node of release 0.1.0 does not support --wait.\n";
+           ". Check --http.\n";
   if (reply.body.size() < http_line::kept_bytes_max)
     return reply.body;
   return reply.body.substr(0, reply.body.rfind('\n') + 1) + "and more\n";
 }
 
-/// None: there is no socket, or the node is too old or does not know the user.
+/// None: there is no socket, or the node does not know the user.
 std::optional<model::stop_permission> ask_at_socket(const context& c,
                                                     const can_stop_options& options) {
   if (options.socket.empty())
@@ -53,11 +53,12 @@ std::optional<model::stop_permission> ask_at_socket(const context& c,
     client node{options.socket, std::move(settings)};
     return ask(node, model::can_stop_request{options.wait.has_value()});
   } catch (const client_error& e) {
-    if (e.code() == ec::not_allowed || e.code() == ec::version_unsupported)
+    if (e.code() == ec::not_allowed)
       return std::nullopt;
     // Another node may be at the HTTP address.
     return model::stop_permission{.text = "No answer at " + options.socket + ".\n" +
-                                          sentence(e.what()) + "\n"};
+                                          sentence(e.what()) + "\n",
+                                  .is_final = e.code() == ec::version_unsupported};
   }
 }
 
@@ -85,8 +86,7 @@ status wait_until_can_stop(context& c, can_stop_options options) {
     auto found = ask_at_socket(c, options);
     if (!found && !options.socket.empty())
       c.err.note("The node at " + std::exchange(options.socket, {}) +
-                 " is too old or does not know this user: asking the node at " + options.http +
-                 ".");
+                 " does not know this user: asking the node at " + options.http + ".");
     if (!found)
       found = ask_over_http(c, options);
     if (found->can_stop || found->is_final || !options.wait)

@@ -1,4 +1,5 @@
 // `waybill partition`: list, describe, move, force-leader.
+#include "actors/rules/replication/offline_reason.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
@@ -7,7 +8,6 @@
 #include "net/admin/cluster.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/topics.hpp"
-#include "storage/model/older_peers.hpp"
 
 #include <iostream>
 #include <unistd.h>

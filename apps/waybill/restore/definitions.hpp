@@ -22,7 +22,7 @@ struct definitions {
   /// Those of `topics` that the source of a standby has deleted, and when their data expires.
   std::map<topic_id, wall_time> deleted;
   /// Of the source. The directory keeps it as its format, which a node starts from.
-  std::uint32_t cluster_version = oldest_cluster_version;
+  std::uint32_t cluster_version = unrecorded_cluster_version;
   bool is_recovering = false; ///< the source's nodes are writing back records that it lacks
   std::string unreadable;     ///< a topic that is left out because its record is damaged
 

@@ -221,9 +221,10 @@ definitions catalog_for(context& c, base_reader& base, const restore_options& op
   // The backup may have read the catalog of a coordinator that had just lost its records.
   for (auto earlier = at; earlier > 0 && !topics.empty(); --earlier)
     take_missing(read(earlier - 1));
-  if (found.cluster_version < cluster_version_0_2)
+  if (found.cluster_version == unrecorded_cluster_version)
     found.cluster_version = read(at).cluster_version;
-  for (auto earlier = at; earlier > 0 && found.cluster_version < cluster_version_0_2; --earlier)
+  for (auto earlier = at; earlier > 0 && found.cluster_version == unrecorded_cluster_version;
+       --earlier)
     found.cluster_version = read(earlier - 1).cluster_version;
   for (const auto id : topics) { // it was created after the last catalog was read
     const auto& topic = base.index().topics.at(id);

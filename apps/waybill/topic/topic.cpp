@@ -42,7 +42,7 @@ std::string replicas_text(const topic_info& topic) {
                           (least < topic.replicas ? " of " + std::to_string(topic.replicas) : "");
 }
 
-/// The ready messages of the group that has most. An older node does not tell them.
+/// The ready messages of the group that has most.
 std::string ready_text(const topic_info& topic) {
   if (topic.backlog.empty())
     return "-";

@@ -1,12 +1,14 @@
 // `waybill trash`: list, restore, empty.
 #include "apps/waybill/trash/trash.hpp"
 
-#include "actors/rules/cluster_version.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/requests.hpp"
+#include "net/admin/upgrading.hpp"
+#include "net/client/ask.hpp"
+#include "net/model/calls.hpp"
 #include "storage/amqp/names.hpp"
 #include "storage/model/trash.hpp"
 
@@ -135,15 +137,11 @@ option_spec* add_trash_topic(command_spec& command, context& c, trash_options& s
 } // namespace
 
 std::string fate_text(client& cluster, const std::string& topic, disposal how) {
-  bool has_trash =
+  const bool has_trash =
       how == disposal::to_trash && cluster.describe_topic(topic).retention.trash != milliseconds{0};
-  try {
-    has_trash = has_trash && std::ranges::all_of(cluster.list_nodes(), [](const node_info& each) {
-                  return !each.reachable || each.cluster_version >= cluster_version_0_3;
-                });
-  } catch (const client_error&) { // this user may not see the nodes
-    return has_trash ? "will be deleted" : "will be permanently deleted";
-  }
+  if (has_trash) // a cluster that is too old would not keep that promise
+    if (auto why = admin::why_too_old(ask(cluster, model::find_nodes_request{})))
+      throw client_error{*std::move(why)};
   return has_trash ? "will go to the trash, as far as it has room" : "will be permanently deleted";
 }
 
@@ -153,8 +151,10 @@ undo_hint::undo_hint(const context& c, client& cluster, std::string topic)
 std::vector<trash_item_info> undo_hint::items() const {
   try {
     return is_wanted_ ? cluster_.list_trash(topic_).items : std::vector<trash_item_info>{};
-  } catch (const client_error&) { // the command works without it, also on an older node
-    return {};
+  } catch (const client_error& e) {
+    if (e.code() == ec::version_unsupported) // that node would delete for good
+      throw;
+    return {}; // the command works without the hint
   }
 }
 

@@ -23,7 +23,6 @@ public:
   }
 
   std::optional<work_failure> on(const message& m) override {
-    expect_place(m);
     const auto record = record_of(s_.group, m);
     try {
       auto db = idle_.take();

@@ -98,7 +98,6 @@ public:
   }
 
   std::optional<work_failure> on(const message& m) override {
-    expect_place(m);
     auto fields = fields_of(m);
     add_trace_context(m, fields);
     if (!is_json_ && !add_envelope(m, fields))

@@ -119,11 +119,6 @@ work_failure failure_of_process(const std::string& who, const command_failure& h
           s.never_again == how.status};
 }
 
-void expect_place(const message& m) {
-  if (m.log().empty())
-    throw cannot_work{"the node is too old to report a message's original position: upgrade it"};
-}
-
 std::string work_line(const message& m, const std::string& group) {
   json object{{"topic", m.topic()}, {"group", group}, {"log", m.log()}, {"place", m.place().value}};
   object.update(delivered_json(m));

@@ -72,8 +72,6 @@ struct trace_context {
 /// How a process has ended, as a failed attempt. @param who `the command`
 [[nodiscard]] work_failure failure_of_process(const std::string& who, const command_failure& how,
                                               const std::string& said, const consume_settings& s);
-/// @throws cannot_work: the node is too old to say where the message first stood
-void expect_place(const message& m);
 /// The message as `--format json` has it, with `topic`, `group`, `log` and `place`: one line of
 /// ASCII, with its newline.
 [[nodiscard]] std::string work_line(const message& m, const std::string& group);

@@ -30,7 +30,6 @@ public:
   }
 
   std::optional<work_failure> on(const message& m) override {
-    expect_place(m);
     const auto line = s_.together ? array_line({&m, 1}) : work_line(m, s_.group);
     // A worker may have ended since its last message, which is not this message's fault.
     if (auto worker = idle_.take(); worker && worker->is_in_step())
@@ -46,7 +45,6 @@ public:
   bool on_all(std::span<const message> all) override {
     auto worker = idle_.take();
     try {
-      std::ranges::for_each(all, expect_place);
       if (!worker || !worker->is_in_step())
         worker = start();
     } catch (const cannot_work&) {

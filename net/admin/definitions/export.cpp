@@ -62,7 +62,6 @@ json definition_json(const topic_definition& topic) {
   object.update(json{{"keep", duration_json(request.retention.keep)},
                      {"retain_age", duration_json(request.retention.age)},
                      {"retain_bytes", request.retention.bytes.value_or(0)}});
-  // Only if set, so that a cluster of version 9 takes every other export.
   if (request.retention.trash)
     object["trash"] = duration_json(request.retention.trash);
   if (request.partitioner == key_partitioner::murmur2)
@@ -85,7 +84,6 @@ json definition_json(const group_definition& group) {
               {"max_delay", duration_json(policy.delay_max)},
               {"jitter", policy.jitter.value_or(0)},
               {"ordered", policy.ordered.value_or(false)}};
-  // Only if set, so that a cluster of version 9 takes every other export.
   if (!policy.filter.value_or("").empty())
     object["filter"] = *policy.filter;
   if (policy.expires > milliseconds{0})

@@ -101,7 +101,7 @@ void amqp_planner::plan_vhost(const model::vhost_definition& wanted) {
 amqp::verdict amqp_planner::plan_policy(const model::amqp_policy_definition& wanted) {
   auto why = check_vhost(wanted.vhost);
   auto change = policy_change_for(wanted, state_.amqp);
-  const auto record = record_to_set(wanted, state_.amqp);
+  const auto record = record_to_set(wanted);
   if (!why && change) // one that stays may have a pattern that only release 0.2.0 took
     why = amqp::check_policy(record);
   if (!why && change && (compares_ || change->is_new()))

@@ -38,11 +38,10 @@ amqp::policy_record record_of(const model::amqp_policy_definition& from) {
                                            : amqp::policy_rules::release_0_2};
 }
 
-amqp::policy_record record_to_set(const model::amqp_policy_definition& wanted,
-                                  const model::amqp_definitions& now) {
-  auto policy = wanted;
-  policy.has_rabbitmq_rules = now.gives_rabbitmq_rules;
-  return record_of(policy);
+amqp::policy_record record_to_set(const model::amqp_policy_definition& wanted) {
+  auto policy = record_of(wanted);
+  policy.rules = amqp::policy_rules::rabbitmq;
+  return policy;
 }
 
 bool can_drop_messages(const amqp::queue_terms& before, const amqp::queue_terms& after) {

@@ -11,9 +11,8 @@ namespace waybill::admin {
 [[nodiscard]] amqp::queue_record record_of(const model::queue_definition& from);
 [[nodiscard]] amqp::policy_record record_of(const model::amqp_policy_definition& from);
 
-/// With the rules that it would get if it were set in the cluster that has `now`.
-[[nodiscard]] amqp::policy_record record_to_set(const model::amqp_policy_definition& wanted,
-                                                const model::amqp_definitions& now);
+/// With the rules that it would get if it were set now.
+[[nodiscard]] amqp::policy_record record_to_set(const model::amqp_policy_definition& wanted);
 
 /// Whether a queue can lose messages under `after` that it keeps under `before`.
 [[nodiscard]] bool can_drop_messages(const amqp::queue_terms& before,

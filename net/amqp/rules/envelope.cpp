@@ -192,15 +192,14 @@ message_spans spans_of(const properties& given, const queue_terms& in, milliseco
   if (const auto& text = given[property::expiration])
     if (const auto own = expiration_of(*text))
       life = std::min(*own, life.value_or(*own));
-  if (!life || in.is_stream)
-    return {0, delay, {}};
-  return {0, delay, std::min(delay + (*life == milliseconds{0} ? at_once : *life), span_longest)};
-}
-
-message_spans spans_in_order(const properties& given, const queue_terms& in, milliseconds delay) {
-  auto spans = spans_of(given, in, delay);
+  const auto time_to_live = [&](std::optional<milliseconds> of) -> milliseconds {
+    if (!of || in.is_stream)
+      return {};
+    return std::min(delay + (*of == milliseconds{0} ? at_once : *of), span_longest);
+  };
+  message_spans spans{0, delay, time_to_live(life)};
   spans.is_in_order = delay == milliseconds{0} && in.message_ttl &&
-                      spans.time_to_live == spans_of({}, in, delay).time_to_live;
+                      spans.time_to_live == time_to_live(in.message_ttl);
   return spans;
 }
 

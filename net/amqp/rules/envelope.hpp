@@ -53,13 +53,11 @@ private:
 [[nodiscard]] verdict check_key(const properties& given);
 /// Why `x-delay` is no delay. Only an exchange that delays reads that header.
 [[nodiscard]] verdict check_delay(const properties& given);
-/// When the message is due in this queue, and when it expires; `position` is 0.
+/// When the message is due in this queue, and when it expires; `position` is 0. A message with its
+/// queue's time to live is marked so.
 /// @param delay of an exchange that delays
 [[nodiscard]] message_spans spans_of(const properties& given, const queue_terms& in,
                                      milliseconds delay);
-/// Likewise, from cluster version 10 on: a message with its queue's time to live is marked so.
-[[nodiscard]] message_spans spans_in_order(const properties& given, const queue_terms& in,
-                                           milliseconds delay);
 /// The header `x-delay`, a number of any type or its text; 0: there is none.
 [[nodiscard]] milliseconds delay_of(const properties& given);
 

@@ -227,9 +227,6 @@ WAYBILL_TABLE(
     series_kept, "", "",
     {WAYBILL_JSON(kept, "kept",
                   "false if http.series-bytes has no space for this group on some node")});
-WAYBILL_TABLE(older_nodes, "", "",
-              {WAYBILL_JSON(names, "older_nodes",
-                            "Nodes that are left out because they run an older release")});
 WAYBILL_TABLE(truncation, "", "",
               {WAYBILL_JSON(truncated, "truncated",
                             "Some node has more than 2,000: narrow the list with `match`")});
@@ -287,7 +284,6 @@ void add_overview_schemas(admin::schema_set& to) {
   using model::table_for;
   const auto* const next = &table_for<next_page>();
   const auto* const dated = &table_for<shown::dated>();
-  const auto* const older = &table_for<shown::older_nodes>();
   const auto* const truncated = &table_for<shown::truncation>();
   const auto* const step = &table_for<shown::series_step>();
   const auto add_rows = [&](const char* name, const model::table& row,
@@ -305,11 +301,11 @@ void add_overview_schemas(admin::schema_set& to) {
   add_rows("AlarmChanges", table_for<shown::alarm_row>());
   add_rows("NodeRows", table_for<shown::node_row>());
   add_rows("BooksRows", table_for<shown::books_row>(), {&table_for<shown::books_total>()});
-  add_rows("ConnectionRows", table_for<model::listed_connection>(), {truncated, older});
-  add_rows("ConsumerRows", table_for<shown::consumer_row>(), {truncated, older});
+  add_rows("ConnectionRows", table_for<model::listed_connection>(), {truncated});
+  add_rows("ConsumerRows", table_for<shown::consumer_row>(), {truncated});
   to.add_list("GroupSeries", table_for<shown::series_point>(),
               {next, step, &table_for<shown::series_kept>(), dated});
-  to.add_list("NodeSeries", table_for<shown::node_point>(), {next, step, older, dated});
+  to.add_list("NodeSeries", table_for<shown::node_point>(), {next, step, dated});
   to.add_object("Overview", {&table_for<shown::overview>(), dated});
   // Generated clients know these names.
   to.add_name("AsOf", "Overview", "as_of");
@@ -319,7 +315,6 @@ void add_overview_schemas(admin::schema_set& to) {
   to.add_name("HeldBytes", "TopicRow", "held_bytes");
   to.add_name("MissingNodes", "Overview", "missing");
   to.add_name("NodeUsage", "NodeRow", "usage");
-  to.add_name("OlderNodes", "NodeSeries", "older_nodes");
   to.add_name("Stale", "TopicRow", "stale");
 }
 

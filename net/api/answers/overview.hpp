@@ -174,10 +174,6 @@ struct series_kept {
   bool kept = false;
 };
 WAYBILL_HAS_TABLE(series_kept);
-struct older_nodes {
-  std::vector<std::string> names;
-};
-WAYBILL_HAS_TABLE(older_nodes);
 struct truncation {
   bool truncated = false;
 };

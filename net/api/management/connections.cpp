@@ -21,7 +21,7 @@ struct amqp_client {
   [[nodiscard]] std::string name() const { return std::to_string(info.id) + "@" + node; }
 };
 
-/// The answers of all nodes that run this release and respond. Monitors count the rows, so a list
+/// The answers of all nodes that respond. Monitors count the rows, so a list
 /// that lacks some is an error.
 result<group_parts> ask_responding_nodes(const request& asked, connection_detail detail,
                                          const std::string& user) {
@@ -36,8 +36,7 @@ result<group_parts> ask_responding_nodes(const request& asked, connection_detail
         found != parts.end() && !found->second && !each.late.is_stale)
       return failure{ec::overloaded, "node " + each.node.name +
                                          " has not listed its connections in time; try again"};
-  std::erase_if(parts,
-                [](const auto& each) { return !each.second || !each.second->knows_closing; });
+  std::erase_if(parts, [](const auto& each) { return !each.second; });
   if (std::ranges::any_of(parts, [](const auto& each) { return each.second->is_truncated; }))
     return failure{ec::limit_reached,
                    "a node has more than 20,000 AMQP connections or 100,000 channels: use "

@@ -36,7 +36,6 @@ json client_page(const call& c, const glance& by, listing& rows, const group_par
   auto page = rows.page(c);
   page.update(json_of(shown::truncation{
       std::ranges::any_of(parts, [](const auto& each) { return each.second->is_truncated; })}));
-  page.update(json_of(shown::older_nodes{by.older_nodes()}));
   return by.dated(std::move(page));
 }
 

@@ -92,7 +92,7 @@ admin::edge_summary edges_in(const cluster_picture& picture) {
     if (each.late.is_stale)
       all.push_back({each.node.name, std::nullopt, "it does not respond"});
     else
-      all.push_back({each.node.name, each.news->facts.edges, "it runs an older release"});
+      all.push_back({each.node.name, each.news->facts.edges});
   return admin::summary_of(all);
 }
 

@@ -117,12 +117,10 @@ group_parts glance::ask_nodes(group_wish request) {
   const auto asked = admin::this_moment();
   group_parts answers;
   for (const auto& [node, part] : value_of(node_.requests->ask_nodes(std::move(request))))
-    if (!part)
-      silent_.emplace(node, asked);
-    else if (part->knows_subject)
+    if (part)
       answers.emplace(node, part);
     else
-      older_.push_back(node);
+      silent_.emplace(node, asked);
   return answers;
 }
 

@@ -35,10 +35,8 @@ public:
   [[nodiscard]] const pictured_group& group() const;
   /// What the nodes know of that group; those that do not say are missing from then on.
   [[nodiscard]] std::vector<group_part> parts(group_wish::kind what);
-  /// The answers of the nodes to a request about another subject than a group, by node. Nodes of an
-  /// older release are left out, and listed by `older_nodes`.
+  /// The answers of the nodes to a request about another subject than a group, by node.
   [[nodiscard]] group_parts ask_nodes(group_wish request);
-  [[nodiscard]] const std::vector<std::string>& older_nodes() const { return older_; }
   /// The argument `match` as a pattern; empty: every name.
   [[nodiscard]] const std::string& pattern() const { return pattern_; }
 
@@ -57,7 +55,6 @@ private:
   picture_ptr picture_;
   mutable std::optional<frontend::queues_by_topic> queues_; ///< asked for when first needed
   std::map<std::string, wall_time> silent_; ///< nodes that were asked for a part in vain
-  std::vector<std::string> older_;
 };
 
 } // namespace waybill::api

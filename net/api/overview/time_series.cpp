@@ -110,8 +110,7 @@ reply series_of_nodes(call& c) {
     items.push_back(json_of(point));
   }
   return by.dated(page_json(std::move(items), next_page{},
-                            shown::series_step{(range.scale.step * slot_length).count()},
-                            shown::older_nodes{by.older_nodes()}));
+                            shown::series_step{(range.scale.step * slot_length).count()}));
 }
 
 } // namespace waybill::api

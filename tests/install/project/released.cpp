@@ -40,23 +40,9 @@
 
 #include <iostream>
 
-namespace {
-
-/// A gate as a program for 0.2.0 has it. It stays open while that release's cluster is upgraded.
-bool gate_is_open_at(std::uint32_t cluster_version) {
-  waybill::node_context node{{}, "depot-1", {}, nullptr};
-  node.cluster_version = cluster_version;
-  return node.is_finalized();
-}
-
-} // namespace
-
 /// Delivers one message by the released `delivery` class, and prints what became of it.
 int main() {
   using namespace waybill;
-  if (gate_is_open_at(9) || !gate_is_open_at(10) || !gate_is_open_at(newest_cluster_version) ||
-      !needs_finalize("it").detail.starts_with("it needs cluster version 10:"))
-    return 1;
   const moment now{milliseconds{1}, wall_time{milliseconds{1}}};
   delivery rules{delivery_limits{}, partition_snapshot{}};
   rules.apply(group_record{group_action::create, "billing", {}, {}}, now);

@@ -1,4 +1,5 @@
 // What crosses between nodes arrives whole: every message type through CAF's own writer and reader.
+#include "actors/context.hpp"
 #include "actors/figures/summary.hpp"
 #include "actors/links/far_messages.hpp"
 #include "actors/messages.hpp"
@@ -40,8 +41,8 @@ template <>
 constexpr std::size_t member_count<tally> = 2;
 /// By cluster version, the oldest first.
 using member_counts = std::array<std::size_t, newest_cluster_version - oldest_cluster_version + 1>;
-constexpr member_counts by_version(std::size_t now, std::size_t in_9 = 0, std::size_t in_10 = 0) {
-  return {in_9 > 0 ? in_9 : now, in_10 > 0 ? in_10 : now, now};
+constexpr member_counts by_version(std::size_t now, std::size_t in_11 = 0) {
+  return {in_11 > 0 ? in_11 : now, now};
 }
 template <class T>
 constexpr member_counts member_counts_of = by_version(member_count<T>);
@@ -319,6 +320,18 @@ TEST_CASE("every message has the bytes that are checked in for each cluster vers
     for (const auto& [name, line] : samples)
       FAIL_CHECK(name << " no longer crosses");
   }
+}
+
+TEST_CASE("an error of 0.3.0 with only a sentence has the defaults of its code") {
+  const auto back = to_failure(caf::make_error(ec::not_leader, std::string{"it has moved"}));
+  CHECK(back.detail == "it has moved");
+  CHECK(back.effect == request_effect::unknown);
+  CHECK(back.remedy == failure_remedy::find_leader);
+}
+
+TEST_CASE("an error states even a default effect, or 0.3.0 would infer one from the sentence") {
+  const auto sent = to_error({ec::not_leader, "this leader of orders/0 has stopped; repeat"});
+  CHECK((sent.context().match_elements<std::string, std::uint32_t, std::uint32_t>()));
 }
 
 TEST_CASE("a message that was cut short anywhere is an error") {

@@ -38,12 +38,12 @@ public:
   }
 };
 
-/// Is of a release without `listGroupMembers`, and the second of two partitions has no leader.
-class older_cluster final : public admin_api {
+/// Cannot list the members of groups, and the second of two partitions has no leader.
+class failing_members final : public admin_api {
 public:
   model::call_outcome send(const model::any_request& request) override {
     if (request.call != &model::describe_topic_request::call)
-      return {failure{ec::version_unsupported, "it has no such call"}};
+      return {failure{ec::timed_out, "no answer"}};
     topic_info topic;
     topic.partitions.resize(2);
     topic.partitions[0].state = "leading";
@@ -60,7 +60,7 @@ public:
 } // namespace
 
 TEST_CASE("what a cluster cannot tell of a Kafka group is shown as unknown") {
-  older_cluster cluster;
+  failing_members cluster;
   group_info group;
   group.policy.kind = group_kind::offsets;
   group.partitions.emplace_back().consumers = 1;

@@ -1,4 +1,4 @@
-// The client's steps of `finalize`: its target, whichever release lists the nodes, and its audit.
+// The client's steps of `finalize`: its target, its audit, and the conversion of policies.
 #include "net/admin/upgrading.hpp"
 
 #include "net/client/client.hpp"
@@ -17,7 +17,8 @@ node_info node_of_release(const std::string& release) {
           .actors = "localhost:7412",
           .rack = "",
           .release = release,
-          .cluster_version = cluster_version_0_1};
+          .cluster_version = cluster_version_0_3,
+          .cluster_version_max = newest_cluster_version};
 }
 
 std::uint32_t target_of(const std::vector<node_info>& nodes) {
@@ -33,7 +34,7 @@ public:
   model::call_outcome send(const model::any_request& request) override {
     using namespace model;
     if (request.call == &list_nodes_request::call)
-      return {erased_answer<list_nodes_request>({node_of_release("0.3.0")})};
+      return {erased_answer<list_nodes_request>({node_of_release("0.4.0")})};
     if (request.call == &list_topics_request::call)
       return {erased_answer<list_topics_request>({orders()})};
     if (request.call == &list_amqp_definitions_request::call)
@@ -65,15 +66,16 @@ private:
   }
 };
 
-/// Has the newest version, and a policy with the old rules that will give a queue a limit.
+/// Has a policy with the old rules that will give a queue a limit.
 class unconverted_cluster final : public admin_api {
 public:
   int conversions = 0;
+  std::uint32_t version = newest_cluster_version;
 
   model::call_outcome send(const model::any_request& request) override {
     using namespace model;
-    auto node = node_of_release("0.3.0");
-    node.cluster_version = cluster_version_0_3;
+    auto node = node_of_release("0.4.0");
+    node.cluster_version = version;
     const auto limit = amqp::table_builder{}.integer("max-length", 1).bytes();
     if (request.call == &list_nodes_request::call)
       return {erased_answer<list_nodes_request>({node})};
@@ -102,13 +104,12 @@ TEST_CASE("policies are converted also if the version was raised before", "[upgr
   CHECK(cluster.conversions == 1);
 }
 
-TEST_CASE("in the list of a node of 0.2.0, releases are known by their names", "[upgrade]") {
-  CHECK(target_of({node_of_release("")}) == 9);
-  CHECK(target_of({node_of_release(""), node_of_release("0.2.0")}) == 10);
-  const std::vector mixed{node_of_release("0.2.0"), node_of_release("0.3.0")};
-  CHECK(target_of(mixed) == 11);
-  const auto obstacle = finalize_obstacle(admin::running_versions(mixed), {});
-  CHECK(obstacle.value_or(failure{}).detail.starts_with("node of 0.2.0 still runs"));
+TEST_CASE("a cluster below version 11 is not finalized, and is told the way forward", "[upgrade]") {
+  unconverted_cluster cluster;
+  cluster.version = GENERATE(9u, 10u);
+  CHECK_THROWS_WITH(admin::finalize_cluster(cluster, {.allow_deletions = true}, {}),
+                    Catch::Contains("release 0.3.0"));
+  CHECK(cluster.conversions == 0);
 }
 
 TEST_CASE("a later release tells its own highest version", "[upgrade]") {
@@ -119,8 +120,8 @@ TEST_CASE("a later release tells its own highest version", "[upgrade]") {
 
 TEST_CASE("a node that is down is not taken for one of an older release", "[upgrade]") {
   auto down = node_of_release("");
-  down.cluster_version = 0;
-  CHECK_FALSE(finalize_obstacle(admin::running_versions({down, node_of_release("0.3.0")}), {}));
+  down.cluster_version = down.cluster_version_max = 0;
+  CHECK_FALSE(finalize_obstacle(admin::running_versions({down, node_of_release("0.4.0")}), {}));
 }
 
 TEST_CASE("policies are converted in an order in which no step deletes", "[upgrade]") {

@@ -1,4 +1,4 @@
-// The table-driven codec against Cap'n Proto's generated code, which 0.1.0 and other clients use.
+// The table-driven codec against Cap'n Proto's generated code, which other clients use.
 #include "net/model/amqp_definitions.hpp"
 #include "net/model/backups.hpp"
 #include "net/model/clients.hpp"
@@ -228,7 +228,7 @@ TEST_CASE("a verdict keeps its kind, its detail and its replicas") {
   CHECK(read.replicas.at(0).says == "behind");
 }
 
-TEST_CASE("fields that an older node lacks are read as their defaults") {
+TEST_CASE("fields that a shorter struct lacks are read as their defaults") {
   capnp::MallocMessageBuilder message;
   auto outcome = message.initRoot<session::ListNodesResults>().initOutcome();
   // Structs with a name, and neither numbers nor further texts.
@@ -257,7 +257,7 @@ TEST_CASE("a refusal, or an outcome of a newer node, is never taken for success"
   CHECK(read.value.error().code == ec::internal);
 }
 
-TEST_CASE("an administrative call that an older node fails may have been applied in part") {
+TEST_CASE("an administrative call that fails with no stated effect may have been applied") {
   generated<session::DeleteTopicResults> results;
   wire::write_answer(results.message.getRoot<capnp::AnyPointer>(), delete_topic_request::call,
                      failure{ec::disk_full, "no room"});
@@ -271,7 +271,7 @@ TEST_CASE("an administrative call that an older node fails may have been applied
   CHECK(effect() == request_effect::unknown);
 }
 
-TEST_CASE("an error has its effect and remedy on the wire, unless an older node sends it") {
+TEST_CASE("an error has its effect and remedy on the wire, or else safe defaults") {
   generated<wire::Error> error;
   wire::write_error(error.root(),
                     {ec::stopping, "stop", request_effect::not_applied, failure_remedy::split});

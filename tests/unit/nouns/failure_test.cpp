@@ -1,6 +1,6 @@
-// A failure's effect and remedy: their defaults, those of other releases' peers, and the backoff.
+// A failure's effect and remedy: their defaults, those of peers, and the backoff.
 #include "storage/model/backoff.hpp"
-#include "storage/model/older_peers.hpp"
+#include "storage/model/peer_failure.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -35,22 +35,6 @@ TEST_CASE("a failure still binds to two names", "[nouns]") {
   CHECK(why.detail == "where and why");
 }
 
-TEST_CASE("an older peer's sentence gives the effect and the remedy", "[nouns]") {
-  CHECK(from_older_peer(ec::stopping, "the node of orders/0 is stopping").effect ==
-        request_effect::not_applied);
-  CHECK(from_older_peer(ec::not_leader, "this leader of orders/0 has ended").effect ==
-        request_effect::not_applied);
-  CHECK(from_older_peer(ec::not_leader, "another node leads").effect == request_effect::unknown);
-  CHECK(from_older_peer(ec::overloaded, "and delivery.timed-max allows 100").remedy ==
-        failure_remedy::split);
-  CHECK(from_older_peer(ec::overloaded, "what memory.bytes-max allows").remedy ==
-        failure_remedy::wait);
-  CHECK(from_older_peer(ec::overloaded, "a queue is full").remedy == failure_remedy::retry);
-  CHECK(from_older_peer(ec::not_allowed, "it has an exclusive consumer: wait").remedy ==
-        failure_remedy::wait);
-  CHECK(from_older_peer(ec::not_allowed, "no grant").remedy == failure_remedy::give_up);
-}
-
 TEST_CASE("a peer's fields outrank its sentence, and unknown ones promise nothing", "[nouns]") {
   const auto stated = from_peer(ec::stopping, "the node of orders/0 is stopping",
                                 {static_cast<std::uint32_t>(request_effect::unknown),
@@ -62,11 +46,10 @@ TEST_CASE("a peer's fields outrank its sentence, and unknown ones promise nothin
   CHECK(newer.remedy == failure_remedy::retry);
 }
 
-TEST_CASE("an older client cannot conclude from the code that a batch in doubt was refused",
-          "[nouns]") {
+TEST_CASE("a client cannot conclude from the code that a batch in doubt was refused", "[nouns]") {
   const failure closed{ec::unknown_producer, "closed"};
-  CHECK(for_older_peers(closed).code == ec::unknown_producer);
-  CHECK_FALSE(is_surely_not_taken(for_older_peers(perhaps_applied(closed)).code));
+  CHECK(with_truthful_code(closed).code == ec::unknown_producer);
+  CHECK_FALSE(is_surely_not_taken(with_truthful_code(perhaps_applied(closed)).code));
 }
 
 TEST_CASE("a backoff doubles its delay between its bounds", "[nouns]") {

@@ -1,6 +1,5 @@
 // The reasons that a partition without a leader gives.
 #include "actors/rules/replication/offline_reason.hpp"
-#include "storage/model/older_peers.hpp"
 
 #include <catch2/catch.hpp>
 

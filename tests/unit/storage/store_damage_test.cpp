@@ -76,7 +76,7 @@ TEST_CASE("a directory of another version is refused", "[store][damage]") {
   test::store_fixture store{test::medium::disk};
   store.open();
   store.close();
-  std::ofstream{store.options.directory / "FORMAT"} << "waybill data directory, version 5\n";
+  std::ofstream{store.options.directory / "FORMAT"} << "waybill data directory, version 6\n";
   CHECK(refusal(store).code == ec::version_unsupported);
   std::ofstream{store.options.directory / "FORMAT"} << "something else\n";
   CHECK(refusal(store).code == ec::damaged);

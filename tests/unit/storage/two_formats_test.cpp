@@ -56,7 +56,7 @@ TEST_CASE("a directory of version 1 opens whole, wherever power fails in its cha
 
 TEST_CASE("only finalizing gives an old directory a later version, wherever power fails",
           "[formats]") {
-  const int version = GENERATE(3, 4);
+  const int version = GENERATE(3, 4, 5);
   const auto mode = GENERATE(test::tail::lost, test::tail::whole, test::tail::torn);
   bool is_raised = false;
   for (std::uint64_t after = 0; !is_raised; ++after) {
@@ -78,7 +78,7 @@ TEST_CASE("a new directory has the newest version, which is never lowered", "[fo
   store.open();
   test::must(store->raise_format_to(3));
   store.reopen();
-  CHECK(store->format_version() == 4);
+  CHECK(store->format_version() == 5);
 }
 
 TEST_CASE("a restored directory has version 3 until it is raised", "[formats]") {
@@ -90,7 +90,7 @@ TEST_CASE("a restored directory has version 3 until it is raised", "[formats]") 
   CHECK(store->format_version() == 3);
   test::must(store->raise_format());
   store.reopen();
-  CHECK(store->format_version() == 4);
+  CHECK(store->format_version() == 5);
 }
 
 TEST_CASE("a directory that is refused stays at version 1", "[formats]") {

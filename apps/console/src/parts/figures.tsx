@@ -58,11 +58,6 @@ export function Missing({ of }: { of: { missing: Schema["MissingNodes"] } | unde
   );
 }
 
-export function OlderNodes({ of: { older_nodes = [] } }: { of: { older_nodes?: string[] } }) {
-  if (older_nodes.length === 0) return null;
-  return <Notice>Nodes that run an older release are left out: {older_nodes.join(", ")}.</Notice>;
-}
-
 interface Dated {
   stale: boolean;
   as_of: string | null;

@@ -3,7 +3,6 @@ import { change, linkWith, useQuery } from "../data/address";
 import type { Link, Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { Chart, units, type Unit } from "./chart";
-import { OlderNodes } from "./figures";
 import { Card, Choice, Empty, Notice, When } from "./layout";
 import { Save, Table, type Column } from "./table";
 import { msOf, None, Time } from "./text";
@@ -17,7 +16,6 @@ interface Series<P> {
   items: P[];
   step_s: number;
   kept?: boolean;
-  older_nodes?: string[];
 }
 
 export interface ChartSpec<P> {
@@ -117,7 +115,6 @@ export function History<P extends Point>({ name, link, specs }: Props<P>) {
         {(series) => (
           <>
             {series.kept === false && <Notice>A node has no room for this history: raise http.series-bytes.</Notice>}
-            <OlderNodes of={series} />
             {series.items.length === 0 ? (
               <Empty>There is no data yet. A point is added every {series.step_s} s.</Empty>
             ) : (

@@ -3,7 +3,7 @@ import { linkTo, useQuery } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
-import { groupNameOf, linkToGroup, NodeLink, NotKnown, OlderNodes } from "../parts/figures";
+import { groupNameOf, linkToGroup, NodeLink, NotKnown } from "../parts/figures";
 import { Action, Field } from "../parts/forms";
 import { Card, Empty, Notice, Screen, When } from "../parts/layout";
 import { List } from "../parts/list";
@@ -26,13 +26,9 @@ const previewRows = 20;
 const addressOf = (address: string, port: number | null = null) =>
   !address ? "Unix socket" : port === null ? address : `${address.includes(":") ? `[${address}]` : address}:${port}`;
 
-function Incomplete({ page }: { page: { truncated: boolean; older_nodes: string[] } }) {
-  return (
-    <>
-      <OlderNodes of={page} />
-      {page.truncated && <Notice>A node has more than can be listed. Use the filter to find the others.</Notice>}
-    </>
-  );
+function Incomplete({ page }: { page: { truncated: boolean } }) {
+  if (!page.truncated) return null;
+  return <Notice>A node has more than can be listed. Use the filter to find the others.</Notice>;
 }
 
 const ClientName = ({ row: { name, client, blocked } }: { row: Connection }) => (
@@ -63,9 +59,7 @@ const CloseConnection = ({ row }: { row: Connection }) => (
     look="emptying"
     title="Close the connection"
     verb="Close the connection"
-    whyNot={
-      whyNot("administer") ?? (row.closable ? undefined : "It is a single request, or its node runs an older release.")
-    }
+    whyNot={whyNot("administer") ?? (row.closable ? undefined : "It is a single request.")}
     run={({ reason }) =>
       send("delete", "/v1/nodes/{node}/connections/{connection}", { node: row.node, connection: row.id, reason })
     }
