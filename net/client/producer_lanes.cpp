@@ -24,9 +24,7 @@ constexpr std::size_t lanes_without_rest = 256;
 constexpr std::chrono::microseconds rest_for_lane{4};
 
 /// Nothing that this producer sends will be taken any more.
-bool ends_the_producer(ec code) {
-  return code == ec::fenced || code == ec::unknown_topic || code == ec::not_allowed;
-}
+bool ends_the_producer(ec code) { return code == ec::unknown_topic || code == ec::not_allowed; }
 
 /// How long a blocked batch goes on gathering. All its messages share the oldest one's deadline, so
 /// none loses more than a hundredth of its time. This matters when confirms are slow: batches in
@@ -364,7 +362,8 @@ void producer::impl::turned_down(const batch_handle& b, const failure& why, bool
     fail_all(why);
   } else if (why.code == ec::partitions_changed) {
     follow_growth(b, why);
-  } else if (why.code == ec::unknown_producer) {
+  } else if (why.code == ec::unknown_producer || why.code == ec::fenced) {
+    // An opening of this very producer may have come late. The next one tells who holds the name.
     rewind(l, 0, now + look_again);
     reopen(l);
   } else if (why.code == ec::out_of_order && *place > 0) {

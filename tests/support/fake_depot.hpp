@@ -37,7 +37,8 @@ struct reaction {
     nonsense,     ///< answers with an error of no known code
     empty,        ///< answers without an outcome, and does nothing else
     malformed,    ///< answers with bytes in place of an outcome, and does nothing else
-    forget        ///< forgets all producers first, then as a node does
+    forget,       ///< forgets all producers first, then as a node does
+    opened_late   ///< first takes an old request of the holder to take over, then as a node does
   };
   kind what = kind::proper;
   ec code = ec::overloaded;

@@ -123,6 +123,10 @@ private:
       for (auto& p : memory.topics[topic_].partitions)
         p.producers.clear();
     }
+    if (how.what == kind::opened_late) {
+      const std::lock_guard lock{memory.mutex};
+      memory.topics[topic_].partitions[call.partition].producers[name_].opened = ++memory.openings;
+    }
     const auto verdict =
         memory.publish(topic_, name_, opened_[call.partition], call, std::move(bytes));
     if (how.what == kind::drop_after)

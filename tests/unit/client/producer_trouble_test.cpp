@@ -304,6 +304,20 @@ TEST_CASE("a producer that somebody else has opened ends, and does not take the 
   CHECK(depot.log("orders", 0) == std::vector<std::string>{"a", "b"});
 }
 
+TEST_CASE("a producer is not fenced by an opening of its own that arrives late",
+          "[producer][trouble]") {
+  fake_depot depot{{.topics = {{"orders", 1}}}};
+  std::atomic<int> sends{0};
+  depot.decide_publish([&sends](const publish_call&) {
+    return reaction{.what = ++sends == 2 ? kind::opened_late : kind::proper};
+  });
+  client c{depot.address(), quick()};
+  auto p = c.producer("orders", patient());
+  p.send("a");
+  p.send("b");
+  CHECK(depot.log("orders", 0) == std::vector<std::string>{"a", "b"});
+}
+
 TEST_CASE("a number used before with other bytes is handed back, and the next one goes through",
           "[producer][trouble]") {
   fake_depot depot{{.topics = {{"lines", 1}}}};
