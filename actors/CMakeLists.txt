@@ -79,7 +79,7 @@ add_library(waybill_figures STATIC
 target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
 
 # The text of the coordinator's records, which the command line reads too: no CAF.
-add_library(waybill_records STATIC coordination/cluster_records.cpp coordination/known_topics.cpp
+add_library(waybill_records STATIC coordination/cluster_records.cpp coordination/known_topics.cpp coordination/topic_migration.cpp
   access/reserved_producers.cpp access/user_records.cpp metadata/rows.cpp)
 target_link_libraries(waybill_records PUBLIC waybill_rules waybill_metadata_rules
                       PRIVATE waybill_amqp_records waybill_kafka_records)

@@ -1,9 +1,8 @@
-// Only one stored setting changes its meaning at version 11: `cleanup.policy=compact`, under which
-// older releases kept everything. It is turned off wherever a topic's record is stored. No record
-// gets a revision, because this node's, or ZooKeeper's, may be outdated and must not win by that.
+// Migrates a topic's record wherever it is stored, and only then raises the version beside it.
 #include "actors/node/data_migration.hpp"
 
 #include "actors/coordination/known_topics.hpp"
+#include "actors/coordination/topic_migration.hpp"
 #include "actors/coordination/zookeeper_coordinator.hpp"
 #include "actors/metadata/rows.hpp"
 #include "actors/node/version_keeper.hpp"
@@ -21,22 +20,11 @@ namespace {
 
 constexpr milliseconds migration_retry_interval{200};
 
-/// @returns whether the topic had it
-bool turn_off_compaction(topic_record& topic) {
-  if (!is_compacted(topic.kafka))
-    return false;
-  auto& configs = topic.kafka.configs;
-  if (std::exchange(configs["cleanup.policy"], "delete").find("delete") == std::string::npos)
-    for (const auto* const suspended : {"retention.ms", "retention.bytes"})
-      configs.erase(suspended);
-  return true;
-}
-
-/// None: it needs no change, or is damaged and left to its operator.
-std::optional<std::string> migrated_topic(std::string_view text) {
-  auto topic = parse_topic_record(text);
-  return topic && turn_off_compaction(*topic) ? std::optional{to_text(*topic)} : std::nullopt;
-}
+/// By their names.
+struct migrated_topics {
+  std::set<std::string> changed;
+  std::set<std::string> still_compacted; ///< in a cluster that was ahead of this node
+};
 
 /// A directory without a record of its version was restored, or written by release 0.1.0.
 bool needs_migration(const store& data) {
@@ -61,7 +49,7 @@ public:
   cluster_migration& operator=(const cluster_migration&) = delete;
 
   /// The record of a node that was killed stays until its session ends.
-  result<void> run(std::set<std::string>& topics) {
+  result<void> run(migrated_topics& topics) {
     const auto deadline = now_of(*self_.ptr()).steady + 2 * node_.cluster.session_timeout;
     auto outcome = attempt(topics);
     for (; !outcome && now_of(*self_.ptr()).steady < deadline; outcome = attempt(topics))
@@ -72,7 +60,7 @@ public:
 private:
   /// The version is read after the topics and written after them, so no change is undone that
   /// somebody has made since another node's migration.
-  result<void> attempt(std::set<std::string>& topics) {
+  result<void> attempt(migrated_topics& topics) {
     const auto listed = ask<versioned_list>(atom::list_v, std::string{topic_prefix});
     if (!listed)
       return listed.error();
@@ -80,15 +68,19 @@ private:
     const auto cluster = stored ? parse_version_record(stored->value) : stored.error();
     if (!cluster)
       return cluster.error();
-    if (cluster->version >= cluster_version_0_3)
+    if (cluster->version >= cluster_version_0_3) {
+      for (const auto& [key, each] : *listed)
+        if (migrated_topic(each.value))
+          topics.still_compacted.insert(key.substr(topic_prefix.size()));
       return {};
+    }
     if (auto stopped = check_stopped(); !stopped)
       return stopped;
     for (const auto& [key, each] : *listed)
       if (const auto text = migrated_topic(each.value)) {
         if (auto written = put(key, each, *text); !written)
           return written;
-        topics.insert(key.substr(topic_prefix.size()));
+        topics.changed.insert(key.substr(topic_prefix.size()));
       }
     return put(std::string{version_key}, *stored, to_text(version_record{cluster_version_0_3}));
   }
@@ -130,7 +122,7 @@ private:
 };
 
 /// The lines of the store that change. Their bytes: docs/internals/format.md.
-result<record_list> migrated_lines(const store& data, std::set<std::string>& topics) {
+result<record_list> migrated_lines(const store& data, migrated_topics& topics) {
   const auto lines = data.records("");
   if (!lines)
     return lines.error();
@@ -142,7 +134,7 @@ result<record_list> migrated_lines(const store& data, std::set<std::string>& top
     if (key.starts_with(single_node)) {
       if (const auto text = migrated_topic(rest)) {
         changes.emplace_back(key, head + *text);
-        topics.insert(key.substr(single_node.size()));
+        topics.changed.insert(key.substr(single_node.size()));
       }
     } else if (key.starts_with(replica + std::string{topic_prefix})) {
       const auto quoted = nlohmann::json::parse(rest, nullptr, false);
@@ -154,9 +146,9 @@ result<record_list> migrated_lines(const store& data, std::set<std::string>& top
       changes.emplace_back(key, ""); // the metadata replica then takes the node's own version
     } else if (auto known =
                    key.starts_with(known_topic_prefix) ? parse_known_topic(line) : failure{};
-               known && turn_off_compaction(known->record)) {
+               known && migrate_topic(known->record)) {
       changes.emplace_back(key, to_text(*known));
-      topics.insert(known->name);
+      topics.changed.insert(known->name);
     }
   }
   // A restored directory stays without one: that is how a node knows it.
@@ -167,7 +159,7 @@ result<record_list> migrated_lines(const store& data, std::set<std::string>& top
 
 result<void> migrate_records(caf::actor_system& system, const context_ptr& node,
                              const std::optional<zookeeper_options>& zookeeper,
-                             std::set<std::string>& topics) {
+                             migrated_topics& topics) {
   if (zookeeper)
     if (auto migrated = cluster_migration{system, node, *zookeeper}.run(topics); !migrated)
       return migrated;
@@ -185,12 +177,11 @@ result<void> migrate_data(caf::actor_system& system, const context_ptr& node,
   const auto format = static_cast<int>(format_for_version(cluster_version_0_3));
   if (!needs_migration(*node->data))
     return node->data->raise_format_to(format); // a migration may have been interrupted before this
-  std::set<std::string> topics;
+  migrated_topics topics;
   auto outcome = migrate_records(system, node, zookeeper, topics);
-  for (const auto& each : topics)
-    warn("topic " + each + " had cleanup.policy=compact, under which earlier releases kept " +
-         "everything, so it now has `delete` with the same retention; to compact it, run " +
-         "`waybill topic set " + each + " --compact`");
+  for (const auto& each : topics.changed)
+    if (!topics.still_compacted.contains(each))
+      warn(topic_migration_text(each));
   if (outcome)
     outcome = node->data->raise_format_to(format);
   if (!outcome)

@@ -21,6 +21,7 @@ sys.dont_write_bytecode = True
 import metadata_rows_test  # noqa: E402
 from release_samples import (CURRENT, PREVIOUS, RELEASES, TABLE, UNFINALIZED, Listeners, Release, channel_to,  # noqa: E402
                              check_sample, consume_sample, format_of, removed_by_compaction, single_node, values_in, versions)
+from restore_scene import now  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster import Cluster, work_folder  # noqa: E402
@@ -132,11 +133,27 @@ def a_killed_migration_continues(binaries: pathlib.Path, work: pathlib.Path) -> 
 
 def a_restore_is_migrated(binaries: pathlib.Path, work: pathlib.Path) -> None:
     archive, restored = shutil.copytree(UNFINALIZED.sample("archive"), work / "archive"), work / "restored"
-    programs.CommandLine(binaries, 1).call("restore", archive, "--into", restored)
+    said = programs.in_one_line(programs.run(binaries / "waybill" / "waybill", "restore", archive, "--into", restored))
+    must("the command names the topic", "waybill topic set table --compact" in said, said)
     with single_node(binaries, restored, EAGER) as (_, at):
         must("it is at version 11", versions(at.cli) == [PREVIOUS.versions], versions(at.cli))
         table_is_whole(at)
     say("so does a restore of an older archive")
+
+
+def a_restore_across_the_migration_compacts_nothing(cluster: Cluster) -> None:
+    """The new topic gives the directory the later format, and the table's record is still the older catalog's."""
+    archive, restored = shutil.copytree(UNFINALIZED.sample("archive"), cluster.work / "archive"), cluster.work / "restored"
+    cluster.call("topic", "create", "later")
+    cluster.call("publish", "later", lines=["new"])
+    moment = now()
+    cluster.call("backup", "run", archive, "--name", "sample")
+    cluster.call("backup", "forget", "sample")
+    cluster.call("restore", archive, "--into", restored, "--until", moment)
+    must("the node will not migrate it", format_of(restored) == PREVIOUS.format)
+    with single_node(cluster.binaries, restored, EAGER) as (_, at):
+        table_is_whole(at)
+    say("a restore from a backup that spans the migration compacts nothing")
 
 
 def policies_are_converted_on_request(binaries: pathlib.Path, work: pathlib.Path) -> None:
@@ -180,8 +197,6 @@ def a_running_cluster_is_refused(cluster: Cluster) -> None:
 
 
 def compaction_stays_off_whatever_zookeeper_loses(cluster: Cluster) -> None:
-    cluster.start("1", "2")
-    table_is_whole(start(cluster))
     for name, data in ("rolled back to before the migration", "sample"), ("emptied", None):
         cluster.stop(*cluster.nodes)
         cluster.replace_zookeeper(data)
@@ -203,7 +218,7 @@ def the_previous_release_goes_on(binaries: pathlib.Path, previous: pathlib.Path,
     with stopped_cluster(previous, UNFINALIZED) as cluster:
         at, newer = start(cluster), programs.CommandLine(binaries, 1)
         newer.environment = cluster.environment
-        for words in ("cluster", "finalize", "--yes"), ("topic", "purge", "orders"):
+        for words in ("cluster", "finalize", "--yes"), ("topic", "purge", "orders", "--yes", "--json"):
             status, said = newer.try_call(*words)
             must("the new command promises nothing there", status == 1 and "release 0.3.0" in programs.in_one_line(said), said)
         node = cluster.nodes["1"]
@@ -235,6 +250,9 @@ def main() -> None:
             the_previous_release_goes_on(options.bin, options.previous, work)
     with stopped_cluster(options.bin, UNFINALIZED) as cluster:
         a_running_cluster_is_refused(cluster)
+        cluster.start("1", "2")
+        table_is_whole(start(cluster))
+        a_restore_across_the_migration_compacts_nothing(cluster)
         compaction_stays_off_whatever_zookeeper_loses(cluster)
 
 

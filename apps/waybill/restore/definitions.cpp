@@ -1,6 +1,7 @@
 // Converts between a coordinator's records and the lines of a node's store.
 #include "apps/waybill/restore/definitions.hpp"
 
+#include "actors/coordination/topic_migration.hpp"
 #include "actors/rules/metadata/replica.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 #include "net/admin/text.hpp"
@@ -104,8 +105,24 @@ void add_topic(definitions& to, known_topic topic) {
 
 } // namespace
 
-definitions definitions::parse(const record_map& records) {
+/// Without a version, a catalog is of release 0.1.0, which had no such topics, or lacks records.
+std::vector<std::string> migrate_topics(record_map& records) {
+  const auto stored = records.find(std::string{version_key});
+  const auto cluster = stored == records.end() ? failure{} : parse_version_record(stored->second);
+  std::vector<std::string> names;
+  if (!cluster || cluster->version >= cluster_version_0_3)
+    return names;
+  for (auto& [key, text] : records)
+    if (auto next = key.starts_with(topic_prefix) ? migrated_topic(text) : std::nullopt) {
+      text = *std::move(next);
+      names.push_back(key.substr(topic_prefix.size()));
+    }
+  return names;
+}
+
+definitions definitions::parse(record_map records) {
   definitions found;
+  found.migrated = migrate_topics(records);
   metadata::recovery_round asked{}, settled{};
   for (const auto& [key, text] : records) {
     if (key.starts_with(users_prefix)) {
@@ -143,7 +160,9 @@ definitions definitions::read(const store& data) {
           wall_time{milliseconds{std::strtoll(text.c_str(), nullptr, 10)}};
     else
       records[key.starts_with(users_prefix) ? key : key.substr(key.find('/') + 1)] = text;
-  auto found = parse(records);
+  const auto version = version_for_format(static_cast<std::uint32_t>(data.format_version()));
+  records[std::string{version_key}] = to_text(version_record{version});
+  auto found = parse(std::move(records));
   if (!found.unreadable.empty())
     throw client_error{{ec::damaged, "The standby's record of topic " + found.unreadable +
                                          " is damaged: give it an empty directory."}};

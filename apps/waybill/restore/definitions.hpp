@@ -13,6 +13,10 @@ namespace waybill::cli::restoring {
 /// By the coordinator's key.
 using record_map = std::map<std::string, std::string>;
 
+/// Migrates the topics of a catalog from before cluster version 11. A node would not, once they are
+/// in a directory that later entries or records have given a later format. @returns their names
+std::vector<std::string> migrate_topics(record_map& records);
+
 /// Functions that read or write throw `client_error`.
 struct definitions {
   std::map<topic_id, known_topic> topics;
@@ -23,11 +27,12 @@ struct definitions {
   std::map<topic_id, wall_time> deleted;
   /// Of the source. The directory keeps it as its format, which a node starts from.
   std::uint32_t cluster_version = unrecorded_cluster_version;
-  bool is_recovering = false; ///< the source's nodes are writing back records that it lacks
-  std::string unreadable;     ///< a topic that is left out because its record is damaged
+  bool is_recovering = false;        ///< the source's nodes are writing back records that it lacks
+  std::string unreadable;            ///< a topic that is left out because its record is damaged
+  std::vector<std::string> migrated; ///< by `migrate_topics`
 
   /// @param records of a coordinator; topics that are being deleted are left out
-  [[nodiscard]] static definitions parse(const record_map& records);
+  [[nodiscard]] static definitions parse(record_map records);
   [[nodiscard]] static definitions read(const store& data);
   /// Raises the store's format for `cluster_version`, and makes its records equal to these in one
   /// synced write. AMQP queues whose topic is not here are left out, with their bindings.

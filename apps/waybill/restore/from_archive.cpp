@@ -1,4 +1,5 @@
 // `waybill restore ARCHIVE`: chooses the base and the topics, and writes the directory.
+#include "actors/coordination/topic_migration.hpp"
 #include "actors/rules/replication/upgrade.hpp"
 #include "apps/waybill/backup/archive_reader.hpp"
 #include "apps/waybill/backup/archive_upkeep.hpp"
@@ -156,7 +157,11 @@ catalog_records latest_catalog(const base_reader& restored, const restore_option
 /// @param at the last catalog that was read by that time, or else the first
 dated_catalog records_as_of(base_reader& base, std::size_t at, const restore_options& options) {
   const auto& all = base.index().catalogs;
-  const auto read = [&](std::size_t which) { return value_of(base.read_catalog(all[which])); };
+  const auto read = [&](std::size_t which) {
+    auto records = value_of(base.read_catalog(all[which]));
+    migrate_topics(records);
+    return records;
+  };
   // The backup may have read the catalog of a coordinator that had just lost its records.
   const auto next_whole = [&] {
     for (auto later = at + 1; later < all.size(); ++later) {
@@ -195,6 +200,8 @@ definitions catalog_for(context& c, base_reader& base, const restore_options& op
   auto topics = chosen_topics(base.index(), found, options);
   for (const auto& each : dated.doubts)
     c.err.note(each);
+  for (const auto& each : read(at).migrated)
+    c.err.note(sentence(topic_migration_text(admin::printable(each, 128))));
   std::erase_if(found.topics,
                 [&topics](const auto& each) { return topics.erase(each.first) == 0; });
   const auto take_missing = [&](definitions from) {

@@ -49,6 +49,8 @@ bool follow_named_entries(const std::vector<entry>& unwritten, const definitions
 standby::standby(target& into, handlers on) : into_{into}, on_{std::move(on)} {
   refetch::recover(into_);
   own_ = definitions::read(into_.data());
+  if (!own_.migrated.empty()) // before an entry raises the format
+    own_.write(into_.data());
   for (const auto& [id, found] : into_.data().recovered())
     if (!own_.topics.contains(id.topic)) // a kill came between the replica and its record
       require(into_.data().end_copy(id));

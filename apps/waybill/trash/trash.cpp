@@ -139,14 +139,14 @@ option_spec* add_trash_topic(command_spec& command, context& c, trash_options& s
 std::string fate_text(client& cluster, const std::string& topic, disposal how) {
   const bool has_trash =
       how == disposal::to_trash && cluster.describe_topic(topic).retention.trash != milliseconds{0};
-  if (has_trash) // a cluster that is too old would not keep that promise
-    if (auto why = admin::why_too_old(ask(cluster, model::find_nodes_request{})))
-      throw client_error{*std::move(why)};
   return has_trash ? "will go to the trash, as far as it has room" : "will be permanently deleted";
 }
 
 undo_hint::undo_hint(const context& c, client& cluster, std::string topic)
-    : cluster_{cluster}, topic_{std::move(topic)}, is_wanted_{!c.json_wanted} {}
+    : cluster_{cluster}, topic_{std::move(topic)}, is_wanted_{!c.json_wanted} {
+  if (auto why = admin::why_too_old(ask(cluster, model::find_nodes_request{})))
+    throw client_error{*std::move(why)};
+}
 
 std::vector<trash_item_info> undo_hint::items() const {
   try {

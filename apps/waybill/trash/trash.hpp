@@ -12,7 +12,7 @@ namespace waybill::cli {
 class undo_hint {
 public:
   /// Make it before the command acts. `cluster` outlives it.
-  /// @throws client_error `version_unsupported`: the node has no trash
+  /// @throws client_error `version_unsupported`: the cluster is too old to have a trash
   undo_hint(const context& c, client& cluster, std::string topic);
   /// Empty: nothing went there, or nobody can tell.
   [[nodiscard]] std::string text() const;
