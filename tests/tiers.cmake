@@ -49,7 +49,7 @@ set(WAYBILL_BUSY_TESTS ${WAYBILL_PARALLEL_TESTS} release_files storage_faults_te
 set(WAYBILL_SLOW_TESTS
   storage_faults_test client_test rudeness_test limits_test transfer_test coordinator_test
   operations lost amqp_examples outbox_test ends_postgresql_commands release_files cluster_page kafka_failover
-  kafka_group_cluster kafka_backpressure kafka_group_scale)
+  kafka_group_cluster kafka_backpressure kafka_group_scale migration)
 
 # A renamed test must not leave its tier unnoticed.
 function(waybill_check_tiers)

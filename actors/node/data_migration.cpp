@@ -8,6 +8,8 @@
 #include "actors/node/version_keeper.hpp"
 #include "actors/rules/metadata/replica.hpp"
 #include "actors/rules/replication/upgrade.hpp"
+#include "storage/model/transaction_records.hpp"
+#include "storage/model/trash.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -34,6 +36,15 @@ bool needs_migration(const store& data) {
   return format == 1 ? !data.recovered().empty() : version_for_format(format) < cluster_version_0_3;
 }
 
+/// The node would take a user's topic with such a name for one of its own.
+result<void> check_name(const std::string& name, const topic_record& topic) {
+  if (topic.deleted || topic.deletion || (name != transactions_topic && !is_trash_topic_name(name)))
+    return {};
+  return failure{ec::not_allowed, "the name of topic " + name +
+                                      " is reserved now: start the earlier release again, and copy "
+                                      "the topic to another name and delete it"};
+}
+
 /// Migrates ZooKeeper's records. Several nodes may do so at once.
 class cluster_migration {
 public:
@@ -54,6 +65,9 @@ public:
     auto outcome = attempt(topics);
     for (; !outcome && now_of(*self_.ptr()).steady < deadline; outcome = attempt(topics))
       std::this_thread::sleep_for(migration_retry_interval);
+    if (!outcome && outcome.error().code == ec::timed_out)
+      return failure{ec::timed_out, "ZooKeeper does not answer, and its records come first: check "
+                                    "it and coordinator.servers, then start this node again"};
     return outcome;
   }
 
@@ -76,6 +90,10 @@ private:
     }
     if (auto stopped = check_stopped(); !stopped)
       return stopped;
+    for (const auto& [key, each] : *listed)
+      if (const auto topic = parse_topic_record(each.value))
+        if (auto checked = check_name(key.substr(topic_prefix.size()), *topic); !checked)
+          return checked;
     for (const auto& [key, each] : *listed)
       if (const auto text = migrated_topic(each.value)) {
         if (auto written = put(key, each, *text); !written)
@@ -160,6 +178,10 @@ result<record_list> migrated_lines(const store& data, migrated_topics& topics) {
 result<void> migrate_records(caf::actor_system& system, const context_ptr& node,
                              const std::optional<zookeeper_options>& zookeeper,
                              migrated_topics& topics) {
+  if (!zookeeper || !has_served_in_cluster(*node->data))
+    for (const auto& [id, known] : known_topics(*node->data))
+      if (auto checked = check_name(known.name, known.record); !checked)
+        return checked;
   if (zookeeper)
     if (auto migrated = cluster_migration{system, node, *zookeeper}.run(topics); !migrated)
       return migrated;
@@ -177,6 +199,8 @@ result<void> migrate_data(caf::actor_system& system, const context_ptr& node,
   const auto format = static_cast<int>(format_for_version(cluster_version_0_3));
   if (!needs_migration(*node->data))
     return node->data->raise_format_to(format); // a migration may have been interrupted before this
+  warn("the data directory " + node->label.data_dir + " is from an earlier release: migrating it" +
+       (zookeeper ? ", after ZooKeeper's records" : ""));
   migrated_topics topics;
   auto outcome = migrate_records(system, node, zookeeper, topics);
   for (const auto& each : topics.changed)
@@ -185,10 +209,9 @@ result<void> migrate_data(caf::actor_system& system, const context_ptr& node,
   if (outcome)
     outcome = node->data->raise_format_to(format);
   if (!outcome)
-    return failure{
-        outcome.error().code,
-        "the data directory " + node->label.data_dir +
-            " is from an earlier release, and cannot be migrated: " + outcome.error().detail};
+    return failure{outcome.error().code, "the data directory " + node->label.data_dir +
+                                             " keeps its format, because it cannot be migrated: " +
+                                             outcome.error().detail};
   warn("the data directory " + node->label.data_dir +
        " was migrated to cluster version 11, which needs release 0.3.0 or later; complete the "
        "upgrade with `waybill cluster finalize`");

@@ -147,8 +147,8 @@ private:
   void step() {
     const auto record = record_ ? parse_version_record(record_->value) : failure{};
     if (record && running_) {
-      if (const auto version = too_old_version(*record))
-        return self_->quit(to_error(cluster_too_old("the cluster has", *version)));
+      if (const auto why = why_too_old(*record))
+        return self_->quit(to_error(*why));
       follow(*record);
       if (node_->is_bootstrapping)
         decide_if_new();
@@ -161,10 +161,13 @@ private:
   }
 
   /// Only a node that began with a new directory can meet such a cluster: others have migrated it.
-  [[nodiscard]] std::optional<std::uint32_t> too_old_version(const version_record& record) const {
+  [[nodiscard]] std::optional<failure> why_too_old(const version_record& record) const {
     const auto version = record_->version != 0 ? record.version : initial_version(running());
-    const bool is_too_old = node_->cluster.is_clustered && version < oldest_cluster_version;
-    return is_too_old ? std::optional{version} : std::nullopt;
+    if (!node_->cluster.is_clustered || version >= oldest_cluster_version)
+      return std::nullopt;
+    auto why = cluster_too_old("this node has no data to migrate, but the cluster has", version);
+    why.detail += ". Empty this node's directory again before it runs an earlier release";
+    return why;
   }
 
   /// Whether a node with older data has come to a cluster that was taken for a new one.

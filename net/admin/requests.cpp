@@ -489,8 +489,7 @@ argument_list adopt_arguments(adoption_wish& r) {
 argument_list finalize_arguments(finalize_options& r) {
   return {dry_run_argument(r.dry_run, "Run the checks and the audit; change nothing"),
           argument{"allow_deletions", value_type::flag,
-                   "Go on also if queues can delete more messages, or topics begin to be compacted",
-                   &r.allow_deletions}
+                   "Go on also if queues can delete more messages", &r.allow_deletions}
               .as_option("--yes")};
 }
 

@@ -59,11 +59,14 @@ class ZooKeeper(Process):
             subprocess.run(["cp", "-a", self.home / backup, self.data], check=True)
 
     def is_serving(self) -> bool:
-        """It listens before it has loaded its data."""
+        """It listens before it has loaded its data, and may never answer a question from that time."""
         host, port = self.address.split(":")
-        with socket.create_connection((host, int(port)), TIMEOUT) as connection, connection.makefile("rb") as answer:
-            connection.sendall(b"srvr")
-            return b"Mode:" in answer.read()
+        try:
+            with socket.create_connection((host, int(port)), 1) as connection, connection.makefile("rb") as answer:
+                connection.sendall(b"srvr")
+                return b"Mode:" in answer.read()
+        except OSError:
+            return False
 
     def request(self, operation: int, key: str, arguments: bytes = b"\0") -> bytes:
         """In the wire protocol, because the shell takes seconds to start. Each has its own session, so none can expire."""

@@ -62,13 +62,13 @@ def start(cluster: Cluster) -> Listeners:
     return Listeners(cluster, cluster.addresses("amqp")["1"], cluster.kafka)
 
 
-def refusal_of(cluster: Cluster, name: str) -> str:
+def refusal_of(cluster: Cluster, name: str, advice: str = "to release 0.3.0") -> str:
     """@returns the log of a node that must not start"""
     node = cluster.nodes[name]
     node.log.write_text("")
     node.launch()
     status, said = node.await_end(), node.log.read_text()
-    must("it is refused, with the way forward", status == 1 and "release 0.3.0" in said and "stop all nodes" in said, said)
+    must("it is refused, with the way forward", status == 1 and advice in said, said)
     return said
 
 
@@ -190,6 +190,10 @@ def a_running_cluster_is_refused(cluster: Cluster) -> None:
     cluster.zookeeper.create("nodes/2", json.dumps(OLDER_NODE))
     must("the refusal names the node", "node 2 runs at cluster version 10" in refusal_of(cluster, "1"))
     cluster.zookeeper.remove("nodes/2")
+    for reserved in "topics/waybill.transactions", "topics/waybill.trash.7":
+        cluster.zookeeper.create(reserved, cluster.zookeeper.get("topics/orders"))
+        refusal_of(cluster, "1", "copy the topic to another name")
+        cluster.zookeeper.remove(reserved)
     cluster.wipe("3")
     must("an empty node is refused too", "the cluster has cluster version 10" in refusal_of(cluster, "3"))
     must("nothing has changed", migrated_state(cluster) == before, (before, migrated_state(cluster)))
@@ -212,6 +216,20 @@ def compaction_stays_off_whatever_zookeeper_loses(cluster: Cluster) -> None:
         say(f"compaction stays off with a ZooKeeper that is {name}")
     check_sample(at, UNFINALIZED, "cluster")
     table_shrinks_on_request(at)
+
+
+def a_reserved_name_is_refused(binaries: pathlib.Path, previous: pathlib.Path, work: pathlib.Path) -> None:
+    data = copy_single(UNFINALIZED, work / "reserved")
+    with single_node(previous, data) as (_, at):
+        at.cli.call("topic", "create", "waybill.transactions")
+    status, said = programs.try_run(binaries / "waybilld" / "waybilld", f"--node.data-dir={data}", "--http.listen=",
+                                    f"--net.listen=127.0.0.1:{programs.free_port()}")
+    must("a user's topic is not taken over", status == 1 and "copy the topic to another name" in said, said)
+    with single_node(previous, data) as (_, at):
+        at.cli.call("topic", "delete", "waybill.transactions", "--yes")
+    with single_node(binaries, data) as (_, at):
+        check_sample(at, UNFINALIZED, "single")
+    say("a topic with a reserved name stops the migration until it is gone")
 
 
 def the_previous_release_goes_on(binaries: pathlib.Path, previous: pathlib.Path, work: pathlib.Path) -> None:
@@ -247,6 +265,7 @@ def main() -> None:
         a_restore_is_migrated(options.bin, work)
         policies_are_converted_on_request(options.bin, work)
         if options.previous:
+            a_reserved_name_is_refused(options.bin, options.previous, work)
             the_previous_release_goes_on(options.bin, options.previous, work)
     with stopped_cluster(options.bin, UNFINALIZED) as cluster:
         a_running_cluster_is_refused(cluster)
