@@ -61,8 +61,9 @@ class Project:
 
     def make(self, target: str) -> None:
         # It compiles the whole client library, at a low priority and beside other tests.
+        # Without CCACHE_DEPEND, a precompiled header would outlive the change of a comment: see scripts/keep-warnings.
         run("ninja", "-C", self.build, target, timeout=800,
-            env=dict(os.environ, CCACHE_BASEDIR=str(self.directory), CCACHE_NOHASHDIR="1",
+            env=dict(os.environ, CCACHE_BASEDIR=str(self.directory), CCACHE_NOHASHDIR="1", CCACHE_DEPEND="1",
                      CCACHE_SLOPPINESS="pch_defines,time_macros"))
 
 
