@@ -38,11 +38,12 @@ add_library(waybill_rules STATIC
   rules/serving/publish_desk.cpp rules/serving/retention_watch.cpp
   rules/serving/group_expiry.cpp rules/serving/group_filters.cpp rules/serving/transaction_handler.cpp
   rules/serving/served_partition.cpp rules/serving/transfer_desk.cpp
+  rules/delivery/groups_keeping.cpp rules/delivery/partition_history.cpp rules/serving/idle_readers.cpp
   rules/delivery/reason_shape.cpp
   rules/delivery/offset_reading.cpp rules/delivery/sequence_table.cpp
   rules/serving/fetch_handler.cpp rules/serving/offset_handler.cpp
   rules/delivery/groups_discards.cpp rules/delivery/groups_times.cpp
-  rules/delivery/trash_eviction.cpp rules/delivery/trash_list.cpp
+  rules/delivery/space_planner.cpp rules/delivery/trash_list.cpp
   rules/serving/fetch_history.cpp rules/serving/group_purges.cpp
   rules/serving/trash_handler.cpp rules/serving/trash_reader.cpp
   rules/replication/upgrade.cpp rules/replication/deleted_topics.cpp
@@ -122,7 +123,7 @@ add_library(waybill_actors STATIC
   partition/supervising/peer_table.cpp partition/supervising/supervisor_scope.cpp
   partition/supervising/topic_desk.cpp partition/supervising/stored_topics.cpp
   partition/supervising/topic_table.cpp
-  partition/supervising/topic_renames.cpp partition/supervising/topic_trash.cpp
+  partition/supervising/topic_renames.cpp partition/supervising/topic_trash.cpp partition/supervising/space_manager.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp
   node/data_migration.cpp node/version_keeper.cpp node/backup_service.cpp
@@ -143,7 +144,7 @@ waybill_units(waybill_rules
   COLD control "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|story_tra[a-z]+|[a-z]+_view)[.]"
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
-  COLD control "/(sibling_groups|trash_eviction|trash_reader)[.]|/access/(logins|users)"
+  COLD control "/(idle_readers|sibling_groups|space_planner|trash_reader)[.]|/access/(logins|users)"
   HOT serving "/(access|replication|serving)/"
   HOT delivery .)
 waybill_units(waybill_metadata_rules HOT all .)

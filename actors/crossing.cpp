@@ -67,7 +67,7 @@ constexpr bool is_known(failed_because x) {
 }
 constexpr bool is_known(discard_cause x) { return x <= discard_cause::unverified_commit; }
 constexpr bool is_known(trash_exit x) { return x <= trash_exit::replaced; }
-constexpr bool is_known(trash_request::kind x) { return x <= trash_request::kind::reopen; }
+constexpr bool is_known(trash_request::kind x) { return x <= trash_request::kind::cut_history; }
 constexpr bool is_known(group_kind x) { return x <= group_kind::offsets; }
 constexpr bool is_known(offset_request::kind x) { return x <= offset_request::kind::ensure; }
 constexpr bool is_known(overflow_mode x) { return x <= overflow_mode::refuse_and_dead_letter; }

@@ -38,7 +38,7 @@
   X(opened_here, 4)                                                                                \
   /* consuming */                                                                                  \
   X(join_request, 14)                                                                              \
-  X(join_result, 3)                                                                                \
+  X(join_result, 4, 3)                                                                             \
   X(entry_origin, 3)                                                                               \
   X(chunk, 6)                                                                                      \
   X(chunk::message, 5)                                                                             \
@@ -69,11 +69,11 @@
   X(described_name, 6)                                                                             \
   X(transaction_response, 8)                                                                       \
   /* administration */                                                                             \
-  X(group_policy, 17)                                                                              \
+  X(group_policy, 18, 17)                                                                          \
   X(group_counts, 15)                                                                              \
   X(group_view, 19)                                                                                \
-  X(partition_view, 16)                                                                            \
-  X(policy_update, 19)                                                                             \
+  X(partition_view, 17, 16)                                                                        \
+  X(policy_update, 20, 19)                                                                         \
   X(count_wish, 2)                                                                                 \
   X(group_count, 6)                                                                                \
   X(close_wish, 6)                                                                                 \
@@ -115,7 +115,8 @@
   X(ended_item, 6)                                                                                 \
   X(partition_contents, 4)                                                                         \
   X(trash_request, 8)                                                                              \
-  X(trash_result, 8)                                                                               \
+  X(history_view, 4)                                                                               \
+  X(trash_result, 10, 8)                                                                           \
   /* backups */                                                                                    \
   X(log_point, 3)                                                                                  \
   X(log_slice, 5)                                                                                  \

@@ -102,6 +102,7 @@ struct Discard {
   at @2 :Int64;
   until @3 :Int64;      # 0: they do not enter the trash
   joins @4 :Bool;       # they may join an item with the same group, cause, authority and `until`
+  automatic @5 :Bool;   # no person has asked for it, so the item gives way first
 }
 
 struct DeliveryRecord {
@@ -127,6 +128,7 @@ struct Policy {
   failForMs @14 :UInt64;
   byOffsets @15 :Bool;        # the group commits positions, and gets no deliveries
   strictFilter @16 :Bool;     # in `filter`, KEYS is the key, and a null header is NULL
+  claimsNothing @17 :Bool;    # what the group settles stays for a later group
 }
 
 struct GroupRecord {
@@ -147,6 +149,8 @@ struct GroupRecord {
   items @11 :List(UInt64);            # of the trash, for restore and release
   exit @12 :UInt8;    # for release: 0 expired, 1 restored, 2 emptied, 3 evicted, 4 limit
   leaderEpoch @13 :Int32 = -1;        # for commit: as in GroupPosition
+  scope @14 :UInt8;   # from whom a purge, a permanent seek or a removal hides messages that are kept:
+                      # 0 nobody, 1 its group, 2 all readers. A removal with a scope always leaves an item
 }
 
 struct ProducerRecord {
@@ -193,6 +197,10 @@ struct RetentionRecord {
   keptFrom @2 :UInt64;
   discard @3 :Discard;
   keepsUnread @4 :Bool;      # keeping begins at the first message that is still needed
+  keepsHistory @5 :Bool;     # with `keepsUnread`: history counts as needed
+  history @6 :UInt8;         # 0 unchanged, 1 kept from `historyFrom`, 2 ended, 3 cut: the fields above are void
+  historyFrom @7 :UInt64;
+  cutBefore @8 :Int64;       # of a cut: when the last message that it takes was published
 }
 
 struct Transfer {
@@ -374,6 +382,7 @@ struct GroupState {
   transfers @8 :List(Transfer);   # ascending by `begun`
   skipped @9 :List(Skipped);      # ascending by `until`
   position @10 :GroupPosition;    # with `byOffsets`; none: nothing is committed yet
+  purged @11 :List(OffsetRange);  # no seek of this group brings these back
 }
 
 struct AddressedRange {
@@ -464,6 +473,27 @@ struct Trash {
   seekableFrom @3 :UInt64;     # no seek and no new group gets earlier messages of the trash
 }
 
+struct SettleMark {
+  end @0 :UInt64;   # every group had settled the earlier messages
+  at @1 :Int64;     # at this time
+}
+
+struct History {
+  keeps @0 :Bool;                # whether from `from` on settled messages stay as history
+  from @1 :UInt64;
+  gaps @2 :List(OffsetRange);    # from there on, but released before
+  settled @3 :List(SettleMark);  # at most 64, ascending
+  purged @4 :List(OffsetRange);  # for all groups
+  cutBefore @5 :Int64;           # the latest of all RetentionRecords
+}
+
+struct Space {
+  # Follows from the rest of the state. The lists ascend, and are disjoint.
+  history @0 :List(OffsetRange);   # needed, but only as history
+  trash @1 :List(OffsetRange);     # needed, in the trash, and neither owed nor promised
+  erased @2 :List(OffsetRange);    # not needed, and deleted permanently from the topic
+}
+
 struct PartitionState {
   # A partition's replicated state after the entry `at`: what a checkpoint holds.
   at @0 :Position;
@@ -494,6 +524,8 @@ struct PartitionState {
   unkept @25 :List(OffsetRange);           # from `keptFrom` on, but released before keeping began
   growth @26 :Growth;
   compaction @27 :Compaction;
+  history @28 :History;
+  space @29 :Space;
 }
 
 # ---- Transactions across partitions (docs/internals/transactions.md), from format 4 on

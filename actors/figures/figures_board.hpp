@@ -37,12 +37,13 @@ struct disk_figures {
   std::uint64_t pending_bytes = 0; ///< that wait to be written
 };
 
-/// The trash of this node's replicas, as of their newest checkpoints.
+/// The trash and the history of this node's replicas, as of their newest checkpoints.
 struct trash_metrics {
   std::map<std::string, std::uint64_t> messages{}; ///< with dead letters, by cause
   std::uint64_t bytes = 0;
   std::uint64_t topics = 0; ///< deleted ones, with or without a replica here
   std::uint64_t evictions = 0;
+  std::uint64_t history_bytes = 0, history_cuts = 0;
 };
 
 struct peer_figures {

@@ -304,6 +304,11 @@ private:
     one("waybill_trash_topics", gauge, "Deleted topics in the trash.", now_.trash.topics);
     one("waybill_trash_evictions", counter,
         "Items that this node has had removed before their time.", now_.trash.evictions);
+    one("waybill_history_bytes", gauge,
+        "Bytes of settled messages that this node keeps as history.", now_.trash.history_bytes);
+    one("waybill_history_cuts", counter,
+        "Times that this node has had a partition's history shortened for space.",
+        now_.trash.history_cuts);
   }
 
   void books() {

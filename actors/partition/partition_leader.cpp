@@ -48,7 +48,7 @@ leader_terms terms_of(const partition_leader_args& args) {
 partition_contents contents_of(leader& lead) {
   auto& state = lead.state();
   const auto& groups = state.groups();
-  const auto needed = without(groups.needed(), offsets_in_pieces(groups.compaction()));
+  const auto needed = without(groups.owed_or_promised(), offsets_in_pieces(groups.compaction()));
   partition_contents found;
   for (const auto& each : needed)
     found.messages += each.end.value - each.first.value;
@@ -62,7 +62,7 @@ partition_contents contents_of(leader& lead) {
     found.bytes += each.stored_bytes;
   }
   found.is_empty = found.messages + found.dead_letters == 0 && groups.trash().items().empty() &&
-                   lead.log().next_offset() == state.next_offset();
+                   groups.history_only().empty() && lead.log().next_offset() == state.next_offset();
   return found;
 }
 

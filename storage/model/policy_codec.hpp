@@ -55,6 +55,7 @@ inline void put(format::Policy::Builder out, const group_policy& p) {
   out.setFailForMs(span_of(p.fail_for));
   out.setByOffsets(p.kind == group_kind::offsets);
   out.setStrictFilter(p.has_strict_filter);
+  out.setClaimsNothing(p.claims_nothing);
 }
 
 inline group_policy take(format::Policy::Reader in) {
@@ -74,7 +75,8 @@ inline group_policy take(format::Policy::Reader in) {
           .single_active = in.getSingleActive(),
           .fail_for = milliseconds_of(in.getFailForMs()),
           .kind = in.getByOffsets() ? group_kind::offsets : group_kind::leases,
-          .has_strict_filter = in.getStrictFilter()};
+          .has_strict_filter = in.getStrictFilter(),
+          .claims_nothing = in.getClaimsNothing()};
 }
 
 } // namespace waybill::detail

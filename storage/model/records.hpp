@@ -6,6 +6,7 @@
 #include "storage/model/compaction.hpp"
 #include "storage/model/entry.hpp"
 #include "storage/model/growth.hpp"
+#include "storage/model/history.hpp"
 #include "storage/model/history_records.hpp"
 #include "storage/model/origin.hpp"
 #include "storage/model/tally.hpp"
@@ -46,6 +47,8 @@ struct group_policy {
   group_kind kind = group_kind::leases;
   /// The filter was set under cluster version 11, where `KEYS` is the key and a null header `NULL`.
   bool has_strict_filter = false;
+  /// What it settles stays for a later group, as if it had not read.
+  bool claims_nothing = false;
   friend bool operator==(const group_policy&, const group_policy&) = default;
 };
 
@@ -133,6 +136,10 @@ enum class group_action : std::uint8_t {
   reopen = 13         ///< undoes `close`; names no group
 };
 
+/// From whom a purge hides its messages, where history or `--keep` still has them. Numbers are on
+/// disk.
+enum class purge_scope : std::uint8_t { unrecorded = 0, group = 1, topic = 2 };
+
 /// Body of a `group` entry.
 struct group_record {
   group_action action = group_action::create;
@@ -154,8 +161,9 @@ struct group_record {
   std::vector<offset_range> unfetched{}; ///< for commit: the part of `purged` that it discards
   /// For release, where only `purged` leaves them, if set. For restore, one, which `purged` spans.
   std::vector<std::uint64_t> items{};
-  trash_exit exit = trash_exit::expired; ///< for release
-  std::int32_t leader_epoch = -1;        ///< for commit
+  trash_exit exit = trash_exit::expired;       ///< for release
+  std::int32_t leader_epoch = -1;              ///< for commit
+  purge_scope scope = purge_scope::unrecorded; ///< for purge and purge_backlog
   friend bool operator==(const group_record&, const group_record&) = default;
 };
 
@@ -188,6 +196,14 @@ struct redrive_record {
   friend bool operator==(const redrive_record&, const redrive_record&) = default;
 };
 
+/// What a `retention` entry does with the partition's history. Numbers are on disk.
+enum class history_action : std::uint8_t {
+  none = 0,
+  keep = 1, ///< history begins, or moves, as close to `history_from` as the messages still allow
+  end = 2,
+  cut = 3 ///< history before `history_from` gives way to space; the record's other fields are void
+};
+
 /// Body of a `retention` entry: a topic's settings, turned into offsets. Both offsets only grow.
 struct retention_record {
   /// Messages below this offset go, read or not. `dropped_unread` counts a group's unsettled ones.
@@ -197,7 +213,11 @@ struct retention_record {
   /// may be gone.
   std::optional<message_offset> kept_from;
   discard_terms discard{};
-  bool keeps_unread = false; ///< keeping also covers the earlier messages that are still needed
+  bool keeps_unread = false;  ///< keeping also covers the earlier messages that are still needed
+  bool keeps_history = false; ///< with `keeps_unread`: and those of the history
+  history_action history = history_action::none;
+  message_offset history_from{};
+  wall_time cut_before{}; ///< for a cut: when the last message that it takes was published
   friend bool operator==(const retention_record&, const retention_record&) = default;
 };
 
@@ -211,6 +231,7 @@ struct retention_settings {
   // Only a leader's settings have these two.
   std::uint64_t revision = 0; ///< of the topic's record; 0: it has none
   bool is_in_doubt = false;   ///< they may be outdated, so no message goes because of them
+  milliseconds history{};     ///< settled messages stay this long, as far as the disk allows
   [[nodiscard]] bool is_off() const { return keep.count() == 0 && age.count() == 0 && bytes == 0; }
   friend bool operator==(const retention_settings&, const retention_settings&) = default;
 };
@@ -313,6 +334,7 @@ struct group_snapshot {
   /// back.
   std::map<wall_time, std::vector<offset_range>> skipped{};
   group_position position{};
+  std::vector<offset_range> purged{}; ///< no seek of this group brings these back
   friend bool operator==(const group_snapshot&, const group_snapshot&) = default;
 };
 
@@ -454,6 +476,8 @@ struct partition_snapshot {
   std::vector<offset_range> unkept{}; ///< from `kept_from` on, but released before keeping began
   growth_state growth{};
   compaction_state compaction{};
+  history_snapshot history{};
+  space_snapshot space{}; ///< only in a checkpoint
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
 

@@ -5,6 +5,7 @@
 #include "storage/model/layout_codec.hpp"
 #include "storage/model/policy_codec.hpp"
 #include "storage/model/records_leaves.hpp"
+#include "storage/model/retention_codec.hpp"
 #include "storage/model/transaction_codec.hpp"
 #include "storage/model/transfer_codec.hpp"
 #include "storage/model/trash_codec.hpp"
@@ -263,6 +264,7 @@ void put(format::GroupState::Builder out, const group_snapshot& g) {
   put_list([&](unsigned n) { return out.initSkipped(n); }, g.skipped);
   if (g.position.offset)
     put(out.initPosition(), g.position);
+  put_list([&](unsigned n) { return out.initPurged(n); }, g.purged);
 }
 group_snapshot take(format::GroupState::Reader in) {
   return {.group = name_of(in.getGroup()),
@@ -275,7 +277,8 @@ group_snapshot take(format::GroupState::Reader in) {
           .counts = take(in.getCounts()),
           .transfers = take_map<std::map<log_index, transfer_state>>(in.getTransfers()),
           .skipped = take_map<std::map<wall_time, std::vector<offset_range>>>(in.getSkipped()),
-          .position = in.hasPosition() ? take(in.getPosition()) : group_position{}};
+          .position = in.hasPosition() ? take(in.getPosition()) : group_position{},
+          .purged = take_list<offset_range>(in.getPurged())};
 }
 
 void put(format::TimedMessage::Builder out, const timed_item& item) {
@@ -316,6 +319,7 @@ void put(format::GroupRecord::Builder out, const group_record& r) {
   if (!r.items.empty())
     out.setItems({r.items.data(), r.items.size()});
   out.setExit(static_cast<std::uint8_t>(r.exit));
+  out.setScope(static_cast<std::uint8_t>(r.scope));
 }
 group_record take(format::GroupRecord::Reader in) {
   const auto action = action_of(in.getAction());
@@ -333,7 +337,8 @@ group_record take(format::GroupRecord::Reader in) {
                       .discard = take(in.getDiscard()),
                       .unfetched = take_list<offset_range>(in.getUnfetched()),
                       .exit = detail::trash_exit_of(in.getExit()),
-                      .leader_epoch = in.getLeaderEpoch()};
+                      .leader_epoch = in.getLeaderEpoch(),
+                      .scope = detail::purge_scope_of(in.getScope())};
   for (const auto id : items)
     record.items.push_back(id);
   return record;
@@ -368,28 +373,6 @@ redrive_record take(format::RedriveRecord::Reader in) {
           .discard = take(in.getDiscard())};
 }
 
-/// Writes `kept_from`, of a record or a state, as a flag and an offset.
-template <class Builder>
-void put_kept(Builder out, const std::optional<message_offset>& kept_from) {
-  out.setKeeps(kept_from.has_value());
-  out.setKeptFrom(kept_from.value_or(message_offset{}).value);
-}
-template <class Reader>
-std::optional<message_offset> take_kept(Reader in) {
-  return in.getKeeps() ? std::optional{message_offset{in.getKeptFrom()}} : std::nullopt;
-}
-
-void put(format::RetentionRecord::Builder out, const retention_record& r) {
-  out.setDroppedBelow(r.dropped_below.value);
-  put_kept(out, r.kept_from);
-  put_discard(out, r.discard);
-  out.setKeepsUnread(r.keeps_unread);
-}
-retention_record take(format::RetentionRecord::Reader in) {
-  return {message_offset{in.getDroppedBelow()}, take_kept(in), take(in.getDiscard()),
-          in.getKeepsUnread()};
-}
-
 void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   put(out.initAt(), s.at);
   out.setNextOffset(s.next_offset.value);
@@ -400,7 +383,7 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   put_list([&](unsigned n) { return out.initAddressed(n); }, s.addressed);
   put_list([&](unsigned n) { return out.initSettledByAll(n); }, s.settled_by_all);
   put_list([&](unsigned n) { return out.initTimed(n); }, s.timed);
-  put_kept(out, s.kept_from);
+  detail::put_kept(out, s.kept_from);
   put(out.initPublished(), s.published);
   put_list([&](unsigned n) { return out.initMarks(n); }, s.marks);
   put_list([&](unsigned n) { return out.initEpochs(n); }, s.epochs);
@@ -419,6 +402,7 @@ void put(format::PartitionState::Builder out, const partition_snapshot& s) {
   put_list([&](unsigned n) { return out.initUnclaimed(n); }, s.unclaimed);
   put_list([&](unsigned n) { return out.initUnkept(n); }, s.unkept);
   detail::put_layout(out, s);
+  detail::put_history(out, s);
 }
 partition_snapshot take(format::PartitionState::Reader in) {
   return {.at = take(in.getAt()),
@@ -430,7 +414,7 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .addressed = take_list<addressed_range>(in.getAddressed()),
           .settled_by_all = take_list<offset_range>(in.getSettledByAll()),
           .timed = take_map<timed_messages>(in.getTimed()),
-          .kept_from = take_kept(in),
+          .kept_from = detail::take_kept(in),
           .published = take(in.getPublished()),
           .marks = take_list<retention_mark>(in.getMarks()),
           .epochs = take_list<epoch_begin>(in.getEpochs()),
@@ -446,7 +430,9 @@ partition_snapshot take(format::PartitionState::Reader in) {
           .unclaimed = take_list<offset_range>(in.getUnclaimed()),
           .unkept = take_list<offset_range>(in.getUnkept()),
           .growth = detail::take_growth(in.getGrowth()),
-          .compaction = detail::take_compaction(in.getCompaction())};
+          .compaction = detail::take_compaction(in.getCompaction()),
+          .history = detail::take_history(in.getHistory()),
+          .space = detail::take_space(in.getSpace())};
 }
 
 template <class Schema, class T>

@@ -42,6 +42,9 @@ stored_dead_letters(const partition_snapshot& state);
 /// Whether a release that knows only format 3 would misread it.
 [[nodiscard]] bool needs_format_4(const partition_snapshot& state);
 [[nodiscard]] bool needs_format_4(const entry& e);
+/// Likewise for format 4.
+[[nodiscard]] bool needs_format_5(const partition_snapshot& state);
+[[nodiscard]] bool needs_format_5(const entry& e);
 
 /// One message of a batch, with views into the batch's bytes.
 struct message_view {

@@ -26,23 +26,24 @@ enum class discard_cause : std::uint8_t {
   filter = 10,
   start_at_end = 11,     ///< a Kafka group's first commit lies beyond records that nobody fetched
   unfetched_commit = 12, ///< a later commit does
-  /// A group's first commit covers records that an earlier leader may have sent, or not.
-  unverified_commit = 13
+  /// Before cluster version 12, which has history: a commit of records that it may not have read.
+  unverified_commit = 13,
+  rejected = 14 ///< by a consumer of a queue that has no dead-letter exchange
 };
 
 /// The cause's stable name, for JSON and metrics: `dead-letter-purge`.
 [[nodiscard]] std::string_view cause_name(discard_cause cause);
 
-/// Routine causes discard all day long. Their items give way first.
+/// Routine causes come from settings and from clients' defaults, and discard all day long. Their
+/// items give way first.
 [[nodiscard]] constexpr bool is_routine(discard_cause cause) {
   using enum discard_cause;
-  return cause == time_to_live || cause == length_limit || cause == group_expired ||
-         cause == filter || cause == unverified_commit;
+  return cause == time_to_live || cause == length_limit || cause >= group_expired;
 }
 
 /// Nobody asked for a deletion, so a seek back and a new group get these messages too.
 [[nodiscard]] constexpr bool is_seekable(discard_cause cause) {
-  return cause >= discard_cause::filter;
+  return cause >= discard_cause::filter && cause <= discard_cause::unverified_commit;
 }
 
 /// What a request says about the messages that it discards.
@@ -61,6 +62,8 @@ struct discard_terms {
   wall_time at{};
   wall_time until{};  ///< when they leave the trash; the clock's epoch: they do not enter it
   bool joins = false; ///< they may join an item with the same group, cause, authority and `until`
+  /// No person has asked for it, so the item gives way before any that a person has caused.
+  bool is_automatic = false;
   friend bool operator==(const discard_terms&, const discard_terms&) = default;
 };
 
@@ -106,14 +109,12 @@ struct trash_entry {
 struct trash_usage {
   partition_id partition{};
   trash_entry item{};
+  std::uint64_t letter_bytes = 0; ///< the part of `item.bytes` that dead letters take
 };
 
 /// A deleted topic waits in the trash under this name.
 [[nodiscard]] std::string trash_topic_name(topic_id id);
 [[nodiscard]] bool is_trash_topic_name(std::string_view name);
-
-/// Of a whole node, deleted topics included.
-enum class trash_state : std::uint8_t { empty, in_use };
 
 /// Why a topic is in the trash, and what it held then.
 struct topic_deletion {

@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view trash_topic_prefix = "waybill.trash.";
 
 discard_cause discard_cause_of(std::uint8_t number) {
-  if (number > static_cast<std::uint8_t>(discard_cause::unverified_commit))
+  if (number > static_cast<std::uint8_t>(discard_cause::rejected))
     throw detail::bad_content{"discard cause " + std::to_string(number) + " is not known here"};
   return static_cast<discard_cause>(number);
 }
@@ -62,11 +62,16 @@ void put(format::Discard::Builder out, const discard_terms& from) {
   out.setAt(stamp_of(from.at));
   out.setUntil(stamp_of(from.until));
   out.setJoins(from.joins);
+  out.setAutomatic(from.is_automatic);
 }
 
 discard_terms take(format::Discard::Reader in) {
-  return {discard_cause_of(in.getCause()), string_of(in.getAuthority()), time_of(in.getAt()),
-          time_of(in.getUntil()), in.getJoins()};
+  return {discard_cause_of(in.getCause()),
+          string_of(in.getAuthority()),
+          time_of(in.getAt()),
+          time_of(in.getUntil()),
+          in.getJoins(),
+          in.getAutomatic()};
 }
 
 void put(format::Trash::Builder out, const trash_snapshot& from) {
@@ -114,7 +119,8 @@ std::string_view cause_name(discard_cause cause) {
                              "filter",
                              "start-at-end",
                              "unfetched-commit",
-                             "unverified-commit"};
+                             "unverified-commit",
+                             "rejected"};
   return names.at(static_cast<std::size_t>(cause));
 }
 
@@ -155,6 +161,8 @@ trash_entry entry_of(const trash_item& item) {
   entry.messages = count(item.messages);
   entry.messages -= std::min(entry.messages, label.bridged);
   entry.dead_letters = count(item.dead_letters);
+  if (entry.offsets.end < entry.offsets.first)
+    entry.offsets = {label.log_end, label.log_end};
   return entry;
 }
 

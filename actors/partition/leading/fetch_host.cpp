@@ -11,8 +11,8 @@ fetch_host::~fetch_host() { scope_.node->backlogs->update(backlog_bytes_, scope_
 void fetch_host::endangered(message_offset /*below*/) {
   const auto& settings = served_.retention().settings();
   auto& state = served_.lead().state();
-  const bool only_keeps =
-      settings.keep.count() > 0 && settings.age.count() == 0 && settings.bytes == 0;
+  const bool only_keeps = (settings.keep.count() > 0 || settings.history.count() > 0) &&
+                          settings.age.count() == 0 && settings.bytes == 0;
   scope_.node->backlogs->update(
       backlog_bytes_, scope_.topic,
       only_keeps ? state.keeper().bytes_from(

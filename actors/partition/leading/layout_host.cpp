@@ -19,6 +19,18 @@ void layout_host::leads() {
 void layout_host::ends(const failure& /*told*/) {
   pass_ended({ec::none, {}});
   lacks_groups({});
+  compaction_held({});
+}
+
+void layout_host::compaction_held(const std::string& text) {
+  const bool is_raised = !text.empty();
+  if (!std::exchange(has_held_alarm_, is_raised) && !is_raised)
+    return;
+  raise_alarm(*scope_.self,
+              {"compaction-held", scope_.name(), alarm_level::warning,
+               served_.lead().subject() + " " +
+                   (is_raised ? text : "has no idle Kafka group on this node any more"),
+               is_raised});
 }
 
 void layout_host::lacks_groups(const std::string& text) {

@@ -18,6 +18,7 @@ private:
   void leads() override;
   void ends(const failure& /*told*/) override;
   void lacks_groups(const std::string& text) override;
+  void compaction_held(const std::string& text) override;
 
   void ask_parent(std::uint32_t parent, const parent_request& request,
                   host_answer<parent_response> then) override;
@@ -35,7 +36,7 @@ private:
   const leader_scope& scope_;
   const served_partition& served_;
   std::optional<milliseconds> unborn_since_; ///< none once the supervisor knows why it waits
-  bool has_compaction_alarm_ = false, has_groups_alarm_ = false;
+  bool has_compaction_alarm_ = false, has_groups_alarm_ = false, has_held_alarm_ = false;
 };
 
 } // namespace waybill

@@ -35,7 +35,9 @@ public:
 
 private:
   [[nodiscard]] bool is_disk_full() const override { return node->disk_full; }
-  [[nodiscard]] bool is_disk_short() const override { return node->is_disk_short; }
+  [[nodiscard]] bool has_version_0_4() const override {
+    return node->has_version(cluster_version_0_4);
+  }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return node->pending_bytes; }
   [[nodiscard]] std::uint64_t draw() override { return random_(); }
 

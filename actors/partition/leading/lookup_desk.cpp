@@ -108,6 +108,7 @@ partition_view lookup_desk::describe() const {
   auto view = view_without_store(scope_, leader_, leader_.state().groups().group_names());
   log_extent::read(*scope_.node->data, scope_.partition).add_to(view);
   view.compaction.waits_for = served_.compaction().holder();
+  view.history = served_.retention().describe_history();
   return view;
 }
 
@@ -178,7 +179,10 @@ result<browsed_ptr> lookup_desk::with_groups(browsed_messages found,
   const auto& groups = leader_.state().groups();
   if (const auto added = add_outcomes(found, leader_.rollbacks(), wish); !added)
     return added.error();
-  found.settled = groups.settled_by_every_group({found.first, std::max(found.first, found.next)});
+  const offset_range seen{found.first, std::max(found.first, found.next)};
+  if (const auto removed = remove_deleted(found, groups.deleted_in(seen)); !removed)
+    return removed.error();
+  found.settled = groups.settled_by_every_group(seen);
   const auto names = groups.group_names();
   found.may_be_unread = !served_.retention().settings().is_off() || names.empty() ||
                         std::ranges::any_of(names, [&groups](const std::string& each) {
@@ -227,7 +231,8 @@ caf::result<story_ptr> lookup_desk::trace(message_offset offset) const {
                          scope_.partition, scope_.topic, offset, state.at().index,
                          leader_.leases().standings_of(offset), served_.history().unwritten(),
                          outcome_of(leader_.rollbacks().state_of(offset), message_outcome::unknown),
-                         state.groups().trash().items_with(offset)}));
+                         state.groups().trash().items_with(offset),
+                         !state.groups().deleted_in(just(offset)).empty()}));
 }
 
 caf::result<found_messages> lookup_desk::trace(const std::string& key, log_index before,
@@ -237,7 +242,18 @@ caf::result<found_messages> lookup_desk::trace(const std::string& key, log_index
   auto last = leader_.state().at().index;
   if (before != log_index{})
     last = std::min(last, log_index{before.value - 1});
-  return ask_auditor<found_messages>(atom::trace_v, scope_.partition, last, key, most);
+  return answer_surely<found_messages>(scope_.self, [&](answer_to<found_messages> answer) {
+    when_answered<found_messages>(
+        scope_.self->request(scope_.reader(role::auditor), scope_.patience(), atom::trace_v,
+                             scope_.partition, last, key, most),
+        minding_damage<found_messages>([this, answer](result<found_messages> found) {
+          if (found)
+            std::erase_if(found->newest, [this](message_offset each) {
+              return !leader_.state().groups().deleted_in(just(each)).empty();
+            });
+          answer(found);
+        }));
+  });
 }
 
 } // namespace waybill

@@ -218,7 +218,8 @@ void partition_gauges::warn(const std::string& group, message_offset endangered_
 
 /// Retention drops the messages of a partition without a group as well.
 void partition_gauges::warn_of_unclaimed(message_offset endangered_below) {
-  const auto needed = groups().group_count() == 0 ? groups().needed() : std::vector<offset_range>{};
+  const auto needed =
+      groups().group_count() == 0 ? groups().owed_or_promised() : std::vector<offset_range>{};
   const bool is_endangered = !needed.empty() && needed.front().first < endangered_below;
   if (is_endangered && !unclaimed_.is_raised())
     unclaimed_.raise(

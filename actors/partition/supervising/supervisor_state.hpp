@@ -8,6 +8,7 @@
 #include "actors/partition/supervising/membership_handler.hpp"
 #include "actors/partition/supervising/move_desk.hpp"
 #include "actors/partition/supervising/peer_table.hpp"
+#include "actors/partition/supervising/space_manager.hpp"
 #include "actors/partition/supervising/stored_topics.hpp"
 #include "actors/partition/supervising/topic_desk.hpp"
 #include "actors/partition/supervising/topic_renames.hpp"
@@ -36,6 +37,7 @@ struct partition_supervisor_state {
   topic_desk desk{*this};
   topic_renames renames{*this};
   topic_trash trash{*this};
+  space_manager space{*this};
   move_desk moves{*this};
   membership_handler members{*this};
   adoption_desk adoptions{*this};

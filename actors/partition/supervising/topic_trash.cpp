@@ -1,12 +1,9 @@
 // A topic's way into the trash, and its two ways out.
 #include "actors/partition/supervising/topic_trash.hpp"
 
-#include "actors/figures/figures_board.hpp"
-#include "actors/node/disk_monitor.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 
 #include <algorithm>
-#include <filesystem>
 
 namespace waybill {
 
@@ -15,17 +12,11 @@ namespace {
 constexpr milliseconds trash_look_every{500};
 /// A leader answers from memory. One that has not by then has ended, perhaps with its node.
 constexpr milliseconds contents_timeout{3'000};
-/// Deletions and evictions under way; the next look asks for the rest.
-constexpr std::size_t departing_max = 128, evicting_max = 256;
+/// Deletions under way; the next look asks for the rest.
+constexpr std::size_t departing_max = 128;
+/// A single node keeps its records in its own store, where one that does not fit stops the node.
+constexpr std::uint64_t records_margin = 1U << 20U;
 constexpr const char* departures_key = "trash/departures";
-
-/// An automatic deletion gives way as early as the items of routine causes.
-trash_usage usage_of(const deleted_topic& topic) {
-  return {{topic.id, 0},
-          {.cause = topic.is_automatic ? discard_cause::group_expired : discard_cause::none,
-           .bytes = topic.bytes_here,
-           .discarded = topic.deleted}};
-}
 
 topic_deletion with_contents(topic_deletion why, const partition_contents& sum) {
   why.messages = sum.messages;
@@ -50,16 +41,6 @@ wall_time topic_trash::kept_until(const topic_record& record) const {
   return record.deletion->at + keep_of(record);
 }
 
-/// A disk that cannot be measured limits nothing.
-disk_space topic_trash::disk() const {
-  const auto& node = *all_.scope.node;
-  std::error_code unknown;
-  const auto free = node.data->disk_free();
-  return {.size = std::filesystem::space(node.label.data_dir, unknown).capacity,
-          .free = free ? *free : UINT64_MAX,
-          .free_min = free_bytes_min_of(node)};
-}
-
 deleted_topic topic_trash::summary_of(const known_topic_state& t) const {
   const auto& why = *t.record.deletion;
   const auto here = static_cast<std::uint64_t>(std::ranges::count_if(
@@ -70,7 +51,8 @@ deleted_topic topic_trash::summary_of(const known_topic_state& t) const {
           .kept_until = kept_until(t.record),
           .partitions = t.record.partitions,
           .bytes_here = (why.bytes / std::max(t.record.partitions, 1u) + 1) * here,
-          .is_automatic = !why.cause.ends_with("-deleted")};
+          .is_automatic = !why.cause.ends_with("-deleted"),
+          .is_empty = why.messages + why.dead_letters + why.bytes == 0};
 }
 
 topic_list topic_trash::list() {
@@ -89,11 +71,16 @@ void topic_trash::remove(const std::string& name, const topic_removal& how,
   const auto& node = *all_.scope.node;
   if (!t || t->partitions.empty() || t->is_in_trash() || how.is_permanent ||
       name == transactions_topic || (how.id != topic_id{} && how.id != t->record.id) ||
-      keep_of(t->record).count() == 0 || (!all_.scope.is_clustered() && node.disk_full)) {
+      keep_of(t->record).count() == 0) {
     if (how.id == topic_id{})
       return all_.desk.remove(name, std::move(answer));
     return all_.desk.remove_exactly(name, {how.id}, std::move(answer));
   }
+  if (!all_.scope.is_clustered() && !node.data->has_room_for_records(records_margin))
+    return answer(failure{ec::disk_full, "the disk is too full to move topic \"" + name +
+                                             "\" to the trash: free some space, or use `waybill "
+                                             "topic delete " +
+                                             name + " --permanent`"});
   const auto topic = all_.topics.view_of(*t);
   if (node.coordinator_up)
     return close_or_keep(topic, how.why, answer);
@@ -106,12 +93,13 @@ void topic_trash::remove(const std::string& name, const topic_removal& how,
   });
 }
 
-/// A partition whose leader does not answer may hold anything, so its topic is kept.
+/// A partition whose leader does not answer may hold anything, so its topic is kept. Clients delete
+/// empty queues all day long.
 void topic_trash::close_or_keep(const topic_ptr& topic, const topic_deletion& deletion,
                                 const answer_to<void>& answer) {
   count(*topic, [this, topic, deletion, answer](const partition_contents& sum,
                                                 const result<void>& counted) {
-    if (counted && sum.is_empty)
+    if (counted && sum.is_empty && deletion.cause != topic_deletion{}.cause)
       return all_.desk.remove_exactly(topic->name, {topic->id}, answer);
     move_in(topic->name, topic->id, with_contents(deletion, sum),
             [this, topic, counted, answer](const result<void>& moved) {
@@ -178,7 +166,7 @@ void topic_trash::move_in(const std::string& name, topic_id id, const topic_dele
   deletion.at = all_.scope.now().wall;
   all_.renames.rename({id, name, trash_topic_name(id), std::move(deletion)},
                       [this, answer](const result<void>& moved) {
-                        evict(); // nobody is to find it there if it cannot stay
+                        all_.space.look(); // nobody is to find it there if it cannot stay
                         answer(moved);
                       });
 }
@@ -256,7 +244,7 @@ void topic_trash::look() {
   all_.scope.self->delayed_send(all_.scope.self, trash_look_every, atom::tidy_v);
   all_.renames.look();
   count_again();
-  evict();
+  all_.space.look();
 }
 
 std::vector<deleted_topic> topic_trash::staying() const {
@@ -269,90 +257,12 @@ std::vector<deleted_topic> topic_trash::staying() const {
   return found;
 }
 
-/// Without the coordinator no topic can go, so the items of partitions must make the room.
-void topic_trash::evict() {
-  const auto& node = *all_.scope.node;
-  auto topics = staying();
-  auto usage = node.data->trash();
-  std::erase_if(usage, [this](const trash_usage& each) { // these count with their topic
-    return all_.topics.in_trash().contains(each.partition.topic);
-  });
-  report(usage, topics);
-  node.data->note_trash(topics.empty() && usage.empty() ? trash_state::empty : trash_state::in_use);
-  if (!node.coordinator_up)
-    topics.clear();
-  if (all_.topics.is_in_doubt()) // their time in the trash may be longer than their records say
-    for (auto& each : topics)
-      each.kept_until = wall_time::max();
-  const auto asked_before = std::exchange(asked_, {});
-  if (topics.empty() && usage.empty())
-    return;
-  const auto space = disk();
-  const auto now = all_.scope.now().wall;
-  const deleted_topic_limits most{node.bounds.partitions.partitions_total_max,
-                                  trash_bytes_max(node.bounds.trash, space)};
-  auto leaving = plan_departures(topics, most, now);
-  for (const auto& each : topics)
-    if (std::ranges::find(leaving, each.id, &departure::id) == leaving.end())
-      usage.push_back(usage_of(each));
-  const auto cause =
-      space.free / 2 < space.free_min ? departure_cause::disk_short : departure_cause::too_large;
-  for (const auto& [of, offsets] : plan_evictions(usage, node.bounds.trash, space)) {
-    const auto id = of.partition.topic;
-    if (of.item.id == 0) {
-      leaving.push_back({id, all_.topics.find(id)->record.deletion->name, now, cause});
-      continue;
-    }
-    asked_.emplace(of.partition, of.item.id);
-    if (!asked_before.contains({of.partition, of.item.id})) // it is planned until a checkpoint
-      count_eviction(all_.topics.subject_of(of.partition), of.item.cause);
-    evict_item(of, offsets);
-  }
-  const auto room = departing_max - std::min(departing_max, leaving_.size());
-  leaving.resize(std::min(leaving.size(), room));
-  for (const auto& each : leaving)
-    if (each.cause != departure_cause::expired)
-      count_eviction("the deleted topic " + each.name,
-                     usage_of(summary_of(*all_.topics.find(each.id))).item.cause);
+std::vector<departure> topic_trash::let_go(std::vector<departure> leaving) {
+  leaving.resize(
+      std::min(leaving.size(), departing_max - std::min(departing_max, leaving_.size())));
   if (!leaving.empty())
     depart(leaving, [](const result<void>&) {}); // the next look tries again
-}
-
-void topic_trash::report(const std::vector<trash_usage>& items,
-                         const std::vector<deleted_topic>& topics) const {
-  trash_metrics sums{.topics = topics.size(), .evictions = evictions_};
-  for (const auto& each : items) {
-    sums.messages[std::string{cause_name(each.item.cause)}] +=
-        each.item.messages + each.item.dead_letters;
-    sums.bytes += each.item.bytes;
-  }
-  for (const auto& each : topics)
-    if (const auto& why = *all_.topics.find(each.id)->record.deletion; each.bytes_here > 0) {
-      sums.messages[why.cause] += why.messages + why.dead_letters;
-      sums.bytes += each.bytes_here;
-    }
-  all_.scope.node->figures->tell(std::move(sums));
-}
-
-void topic_trash::count_eviction(const std::string& subject, discard_cause cause) {
-  ++evictions_;
-  if (!is_routine(cause))
-    tell_event(*all_.scope.self, {"trash-evicted", all_.scope.node->node, alarm_level::notice,
-                                  "messages of " + subject +
-                                      " leave the trash early: it has reached its limits, or "
-                                      "the disk is short of space"});
-}
-
-void topic_trash::evict_item(const trash_usage& item, offset_range offsets) {
-  const auto* const led = all_.leaders.find(item.partition);
-  if (!led || evicting_ >= evicting_max)
-    return;
-  ++evicting_;
-  const trash_request request{
-      .what = trash_request::kind::evict, .item = item.item.id, .offsets = offsets};
-  when_answered<trash_result>(
-      all_.scope.self->request(led->leader, contents_timeout, atom::trash_v, request),
-      [this](const result<trash_result>&) { --evicting_; });
+  return leaving;
 }
 
 void topic_trash::depart(const std::vector<departure>& leaving, const answer_to<void>& answer) {
@@ -369,8 +279,7 @@ void topic_trash::depart(const std::vector<departure>& leaving, const answer_to<
 }
 
 void topic_trash::note(const std::vector<departure>& leaving, const std::function<void()>& then) {
-  // A single node keeps the record in its own store, where one that does not fit stops the node.
-  if (!all_.scope.is_clustered() && all_.scope.node->disk_full)
+  if (!all_.scope.is_clustered() && !all_.scope.node->data->has_room_for_records(records_margin))
     return then();
   all_.scope.get(departures_key, [this, leaving, then](const result<versioned_record>& before) {
     const auto text = before ? with_departures(before->value, leaving) : std::string{};

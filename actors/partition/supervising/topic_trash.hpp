@@ -1,10 +1,9 @@
-// Deleted topics. One that holds anything stays an ordinary topic under a reserved name, which no
+// Deleted topics. Each stays an ordinary topic under a reserved name, which no
 // list shows and whose leaders refuse clients. So replication, moves and backups treat it as any
 // other. Source: docs/internals/replication.md ("Deleting a topic").
 #pragma once
 
 #include "actors/partition/supervising/topic_table.hpp"
-#include "actors/rules/delivery/trash_eviction.hpp"
 #include "actors/rules/replication/deleted_topics.hpp"
 
 #include <set>
@@ -18,7 +17,7 @@ public:
   explicit topic_trash(partition_supervisor_state& all);
 
   // ---- Calls
-  /// Moves the topic to the trash, or deletes it if it is empty or is to have no trash. Answers
+  /// Moves the topic to the trash, or deletes it if it is an empty queue or has no trash. Answers
   /// when its name is free.
   void remove(const std::string& name, const topic_removal& how, answer_to<void> answer);
   /// Answers with the topic as it was in the trash. @errors `not_found`: it says when and why
@@ -28,7 +27,12 @@ public:
   /// @pre the record has a deletion
   [[nodiscard]] wall_time kept_until(const topic_record& record) const;
 
-  /// The timer: lets deleted topics expire, and keeps this node's whole trash within its limits.
+  /// Those that are not on their way out.
+  [[nodiscard]] std::vector<deleted_topic> staying() const;
+  /// Deletes as many of them permanently as it can at once. @returns those
+  std::vector<departure> let_go(std::vector<departure> leaving);
+
+  /// The timer, also of the space manager.
   void look();
 
 private:
@@ -36,8 +40,6 @@ private:
   using contents_handler = std::function<void(const partition_contents&, const result<void>&)>;
 
   [[nodiscard]] milliseconds keep_of(const topic_record& record) const;
-  [[nodiscard]] disk_space disk() const;
-  [[nodiscard]] std::vector<deleted_topic> staying() const;
   [[nodiscard]] deleted_topic summary_of(const known_topic_state& t) const;
   void close_or_keep(const topic_ptr& topic, const topic_deletion& deletion,
                      const answer_to<void>& answer);
@@ -50,11 +52,6 @@ private:
                const answer_to<void>& answer);
   void reopen(const topic_view& topic, const answer_to<void>& answer);
   void refuse_missing(const deleted_topic_request& request, const answer_to<topic_ptr>& answer);
-  void evict();
-  void report(const std::vector<trash_usage>& items,
-              const std::vector<deleted_topic>& topics) const;
-  void count_eviction(const std::string& subject, discard_cause cause);
-  void evict_item(const trash_usage& item, offset_range offsets);
   /// Notes the departures, and deletes the topics.
   void depart(const std::vector<departure>& leaving, const answer_to<void>& answer);
   /// Calls `then` also if the notes cannot be written: they must not keep a disk full.
@@ -63,9 +60,6 @@ private:
   partition_supervisor_state& all_;
   std::set<topic_id> leaving_;   ///< this node is deleting them for good
   std::set<topic_id> uncounted_; ///< this node deleted them while a leader did not answer
-  std::set<std::pair<partition_id, std::uint64_t>> asked_; ///< items that the last look evicted
-  std::size_t evicting_ = 0;                               ///< requests under way
-  std::uint64_t evictions_ = 0;
 };
 
 } // namespace waybill

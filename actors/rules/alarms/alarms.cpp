@@ -160,9 +160,17 @@ constexpr std::array kinds{
         "compaction-failed",
         "A partition cannot be compacted, so it grows. Nothing was removed by the failed step.",
         "Run `waybill audit TOPIC`. The leader keeps trying."},
+    alarm_kind{"compaction-held",
+               "A Kafka group does not commit. It holds compaction back, or has missed values "
+               "because of max.compaction.lag.ms.",
+               "Delete the group if nobody needs it, or let its consumers commit."},
+    alarm_kind{
+        "history-short",
+        "For lack of space, a partition's history reaches back less than a day. No unread "
+        "message is affected.",
+        "Add disk space, raise storage.history-bytes, or give busy topics a shorter --history."},
     alarm_kind{"groups-missing",
-               "A partition may lack a new group, and keeps settled messages for it until disk "
-               "space is short.",
+               "A partition may lack a new group, and keeps settled messages for it.",
                "Bring back the topic's other partitions, or the link between the nodes. Start the "
                "named group's consumer, or delete the group."},
     alarm_kind{"queue-full", "A group or queue has reached its length limit, and refuses messages.",

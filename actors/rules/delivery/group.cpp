@@ -29,8 +29,8 @@ group::group(const group_record& created, const offset_set& settled_by_all,
 
 group::group(const group_snapshot& from)
     : name_{from.group}, policy_{from.policy}, start_{from.start}, settled_{from.settled},
-      attempts_{from.attempts}, dead_letters_{from.dead_letters},
-      transfers_{from.transfers}, counts_{from.counts}, position_{from.position} {
+      attempts_{from.attempts}, dead_letters_{from.dead_letters}, transfers_{from.transfers},
+      purged_{from.purged}, counts_{from.counts}, position_{from.position} {
   settled_.add({message_offset{}, from.floor});
   for (const auto& [until, ranges] : from.skipped)
     skipped_.emplace(until, offset_set{ranges});
@@ -52,6 +52,7 @@ group_snapshot group::snapshot() const {
   into.counts = counts();
   into.position = position_;
   into.transfers = transfers_;
+  into.purged = purged_.ranges();
   for (const auto& [until, some] : skipped_)
     into.skipped.emplace(until, some.ranges());
   return into;
@@ -210,6 +211,8 @@ std::vector<offset_range> group::reopen(offset_range rest, const offset_set& may
   }
   offset_set again{settled_.inside(rest)};
   for (const auto& range : may_be_gone.inside(rest))
+    again.remove(range);
+  for (const auto& range : purged_.inside(rest))
     again.remove(range);
   for (const auto& each : addressed) {
     if (each.group != name_)

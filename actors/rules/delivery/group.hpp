@@ -63,6 +63,9 @@ public:
                                     std::span<const addressed_range> addressed);
   /// Dead letters return from the trash, unless their messages are to be delivered anyway.
   void hold_again(offset_range dead_letters, wall_time now);
+  /// No seek of this group brings these purged messages back, until `unhide`.
+  void hide(offset_range range) { purged_.add(range); }
+  void unhide(offset_range range) { purged_.remove(range); }
   /// No seek of this group brings these skipped messages back.
   void forget_skipped(offset_range range);
   /// Gives up the skipped messages that were kept until `due` or earlier: they no longer come back.
@@ -143,6 +146,7 @@ private:
   std::map<log_index, transfer_state> transfers_;
   std::set<message_offset> locked_; ///< the dead letters of all transfers
   std::map<wall_time, offset_set> skipped_;
+  offset_set purged_;
   group_counts counts_; ///< `arrived` ends at `counted_to_`
   message_offset counted_to_;
   const message_offset* log_end_ = nullptr;

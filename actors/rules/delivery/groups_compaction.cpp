@@ -63,6 +63,16 @@ compaction_limit compactable_end(const groups_state& state) {
   return limit;
 }
 
+std::optional<message_offset> first_of_expired_groups(const groups_state& state) {
+  std::optional<message_offset> first;
+  for (const auto& [id, item] : state.trash().items())
+    if (const auto own = item.messages.first_inside(state.read().dropped_below);
+        own && item.label.terms.cause == discard_cause::group_expired &&
+        item.label.policy.value_or(group_policy{}).kind == group_kind::leases)
+      first = std::min(first.value_or(*own), *own);
+  return first;
+}
+
 offset_ranges offsets_in_pieces(const compaction_state& state) {
   offset_ranges all;
   for (const auto& each : state.pieces)

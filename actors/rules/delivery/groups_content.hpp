@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
+#include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 
@@ -30,6 +31,7 @@ struct discard_request {
   std::span<const offset_range> messages{};
   std::span<const offset_range> dead_letters{}; ///< that the group has just let go of
   wall_time kept_until{};                       ///< of a seek
+  purge_scope scope = purge_scope::unrecorded;
 };
 
 struct groups_state::content {
@@ -47,6 +49,8 @@ struct groups_state::content {
   offset_set unclaimed, unkept; ///< as in `partition_snapshot`
   message_offset dropped_below;
   compaction_state compaction;
+  partition_history history;
+  wall_time last_stamp{}; ///< of the entry that is being applied, or was last
   /// The messages of `timed` that every group has settled. Their times matter only if they return.
   offset_set dormant;
   std::uint64_t revivals = 0;   ///< rises when such a message is needed again; not replicated
@@ -84,10 +88,7 @@ struct groups_state::content {
   }
   /// Messages in the log that every group has settled, without the undecided ones.
   [[nodiscard]] offset_set settled_in_common() const;
-  /// The part of a set that retention does not keep.
-  [[nodiscard]] offset_set not_kept(offset_set some) const;
-  /// Messages that no group gets again, whatever it does. They may be gone from the log.
-  [[nodiscard]] offset_set settled_for_good() const;
+  /// Whether only history or the trash can bring the message back.
   [[nodiscard]] bool is_settled_for_good(message_offset offset) const;
   [[nodiscard]] bool is_settled_for_good(offset_range range) const;
   /// Comes before a group gets what others have settled.
@@ -103,6 +104,22 @@ struct groups_state::content {
   [[nodiscard]] bool is_settled_by_each_group(offset_range range) const;
   void forget_times(offset_range settled);
   void revive_times(offset_range needed);
+
+  // ---- groups_keeping.cpp
+  /// No earlier message is promised or history; none: the partition keeps no settled messages.
+  [[nodiscard]] std::optional<message_offset> first_kept() const;
+  /// The part of a set that `--keep` does not keep, and the part that history does not keep either.
+  [[nodiscard]] offset_set not_promised(offset_set some) const;
+  [[nodiscard]] offset_set not_kept(offset_set some) const;
+  /// Messages that a new group gets only if it asks for history.
+  [[nodiscard]] offset_set settled_for_new_group() const;
+  /// Messages that no group gets again, whatever it does. They may be gone from the log.
+  [[nodiscard]] offset_set settled_for_good() const;
+  void drop(const retention_record& r, groups_listener* listener);
+  void keep(const retention_record& r);
+  void keep_history(const retention_record& r);
+  /// @param g null only for the scope `topic`
+  void hide(group* g, std::span<const offset_range> messages, purge_scope scope);
 
   // ---- groups_transactions.cpp
 
@@ -124,10 +141,14 @@ struct groups_state::content {
   /// Keeps for a later group what this one has passed over at its start.
   void keep_unclaimed(const group& starting, std::span<const offset_range> passed);
   /// Discards the messages before `end` that wait for a later group.
-  void discard_backlog(message_offset end, discard_cause cause, const discard_terms& terms);
+  /// @returns those messages
+  std::vector<offset_range> discard_backlog(message_offset end, discard_cause cause,
+                                            const discard_terms& terms);
+  void purge_backlog(const group_record& r);
   void forget_rolled_back(std::span<const offset_range> messages);
   /// `settled_for_good`, without what the trash keeps for a seek back.
-  [[nodiscard]] offset_set out_of_reach() const;
+  [[nodiscard]] offset_set out_of_reach() const { return but_seekable(settled_for_good()); }
+  [[nodiscard]] offset_set but_seekable(offset_set gone) const;
   [[nodiscard]] offset_set out_of_reach_for_new_group() const;
   /// Earlier messages of the trash can return only under new offsets.
   [[nodiscard]] message_offset reopenable_from() const;
@@ -143,7 +164,6 @@ struct groups_state::content {
   void seek(group& g, const group_record& r, groups_listener* listener);
   void purge(group& g, const group_record& r, groups_listener* listener);
   void commit(group& g, const group_record& r, groups_listener* listener);
-  void begin_keeping(const retention_record& r);
   void acknowledge(group& g, offset_range range);
   void change(group& g, const group_record& r, groups_listener* listener);
   /// @returns the new dead letters

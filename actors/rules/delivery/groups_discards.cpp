@@ -25,9 +25,12 @@ bool releases_unclaimed(discard_cause cause) {
          cause != group_expired;
 }
 
-/// A consumer of a stream takes nothing away by where it starts, or by leaving.
+/// A consumer of a stream takes nothing away by where it starts, or by leaving. A group that claims
+/// nothing takes nothing away at all.
 bool is_passed_by_reader(const group& g, const discard_request& request) {
   using enum discard_cause;
+  if (g.policy().claims_nothing)
+    return request.cause != retention && request.scope != purge_scope::topic;
   return request.terms.cause != none && amqp::is_stream_group(g.name()) &&
          (request.cause == seek || request.cause == group_deleted ||
           request.cause == group_expired);
@@ -57,6 +60,10 @@ void groups_state::content::discard(group* g, const discard_request& request) {
   else if (releases_unclaimed(cause) && !unclaimed.empty())
     for (const auto& range : released)
       unclaimed.remove(range);
+  const bool removes =
+      cause == discard_cause::group_deleted || cause == discard_cause::group_expired;
+  if (!removes)
+    hide(g, released, request.scope);
   if (request.terms.cause == discard_cause::none)
     return; // the record is older than the trash
   trash_label label{.group = g != nullptr ? g->name() : std::string{}, .terms = request.terms};
@@ -66,9 +73,11 @@ void groups_state::content::discard(group* g, const discard_request& request) {
   if (cause == discard_cause::filter)
     label.terms.authority = g->policy().filter;
   label.terms.authority = cut_reason(std::move(label.terms.authority), authority_bytes_max);
-  if (cause == discard_cause::group_deleted || cause == discard_cause::group_expired) {
+  if (removes) {
     label.policy = g->policy();
     label.log_end = next;
+    if (released.empty() && request.dead_letters.empty() && request.scope == purge_scope::group)
+      return trash.add_empty(std::move(label));
   }
   trash.add(std::move(label), released, request.dead_letters,
             cause == discard_cause::filter ? &g->settled() : nullptr);
@@ -102,7 +111,7 @@ void groups_state::content::keep_unclaimed(const group& starting,
     if (name == starting.name())
       continue;
     if ((each.policy().kind == group_kind::leases || each.has_started()) &&
-        !amqp::is_stream_group(name))
+        !amqp::is_stream_group(name) && !each.policy().claims_nothing)
       return;
     for (const auto& range : each.settled().ranges())
       waiting.remove(range);
@@ -111,8 +120,9 @@ void groups_state::content::keep_unclaimed(const group& starting,
   ++revivals; // readers wait for delayed ones among them
 }
 
-void groups_state::content::discard_backlog(message_offset end, discard_cause cause,
-                                            const discard_terms& terms) {
+std::vector<offset_range> groups_state::content::discard_backlog(message_offset end,
+                                                                 discard_cause cause,
+                                                                 const discard_terms& terms) {
   const offset_range before{message_offset{}, std::min(end, next)};
   auto waiting = groups.empty() ? settled_in_common().outside(before) : unclaimed.inside(before);
   for (const auto& [name, each] : groups) // a group that still needs them decides by itself
@@ -125,6 +135,25 @@ void groups_state::content::discard_backlog(message_offset end, discard_cause ca
     settled_by_all.add(range);
     forget_times(range);
   }
+  return waiting;
+}
+
+/// With ranges, it takes only these: they have expired while the partition had no group.
+void groups_state::content::purge_backlog(const group_record& r) {
+  if (!r.purged.empty()) {
+    if (!groups.empty())
+      return;
+    const auto expired = common(r.purged, settled_in_common().outside({message_offset{}, next}));
+    discard(nullptr, {r.discard.cause, r.discard, expired});
+    settled_by_all.unite(offset_set{expired});
+    return forget_times({message_offset{}, next});
+  }
+  hide(nullptr, discard_backlog(r.start, discard_cause::purge, r.discard), r.scope);
+  if (r.scope != purge_scope::topic || r.discard.until != wall_time{})
+    return;
+  const offset_range before{message_offset{}, r.start}; // a permanent purge takes history too
+  hide(nullptr, common(history.ranges(next), not_promised(settled_in_common()).inside(before)),
+       r.scope);
 }
 
 void groups_state::content::forget_rolled_back(std::span<const offset_range> messages) {
@@ -135,8 +164,7 @@ void groups_state::content::forget_rolled_back(std::span<const offset_range> mes
 
 // ---- The ways back ------------------------------------------------------------------------------
 
-offset_set groups_state::content::out_of_reach() const {
-  auto gone = settled_for_good();
+offset_set groups_state::content::but_seekable(offset_set gone) const {
   for (const auto& range : trash.seekable().inside({transactions.known_from(), next}))
     gone.remove(range);
   return gone;
@@ -144,10 +172,11 @@ offset_set groups_state::content::out_of_reach() const {
 
 /// A new group does not get from the trash what another group has received.
 offset_set groups_state::content::out_of_reach_for_new_group() const {
-  auto gone = out_of_reach();
+  const auto settled = settled_for_new_group();
+  auto gone = but_seekable(settled);
   if (trash.seekable().empty())
     return gone;
-  auto only_in_trash = common(trash.seekable().ranges(), settled_for_good().ranges());
+  auto only_in_trash = common(trash.seekable().ranges(), settled.ranges());
   std::multimap<std::string_view, const offset_set*> discarded;
   for (const auto& [id, item] : trash.items())
     discarded.emplace(item.label.group, &item.messages);
@@ -170,8 +199,11 @@ void groups_state::content::reopened(group& g, const std::vector<offset_range>& 
     settled_by_all.remove(range); // the trash has kept them, if they were there
   trash.remove_messages([&g](const trash_label& each) { return each.group == g.name(); }, messages,
                         removal_by(terms, trash_exit::restored));
-  for (const auto& range : messages)
+  for (const auto& range : messages) {
     revive_times(range);
+    history.restore(range);
+    history.unsettle(range.first);
+  }
   if (listener != nullptr)
     listener->reopened(g, messages);
 }
@@ -186,6 +218,7 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
     return;
   const auto id = item->label.id;
   const bool is_in_place = is_restored_in_place(item->label);
+  const bool is_empty = item->is_empty();
   const auto messages = item->messages.inside({reopenable_from(), next});
   const auto dead_letters = item->dead_letters.ranges();
   if (find(r.group) == nullptr)
@@ -193,6 +226,13 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   if (!is_in_place)
     return;
   auto& g = *find(r.group);
+  if (is_empty) {
+    if (g.policy().kind == group_kind::offsets && !g.position().offset)
+      g.set_position({g.floor()});
+    return trash.end_if_empty(id, removal_by(r.discard, trash_exit::restored));
+  }
+  for (const auto& range : messages)
+    g.unhide(range);
   for (const auto& range : dead_letters)
     g.hold_again(range, r.discard.at);
   std::vector<offset_range> again;
@@ -224,6 +264,8 @@ void groups_state::content::release(const group_record& r) {
         g->forget_skipped(range);
     if (!leaving.empty())
       gone.push_back({leaving.front().first, leaving.back().end});
+    if (r.purged.empty())
+      trash.end_if_empty(id, removal_by(r.discard, r.exit));
   }
   const auto is_named = [&r](const trash_label& each) {
     return std::ranges::find(r.items, each.id) != r.items.end();

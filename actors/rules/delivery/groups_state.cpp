@@ -28,6 +28,8 @@ groups_state::groups_state(const delivery_limits& limits, const partition_snapsh
   content_->unkept = offset_set{from.unkept};
   content_->dropped_below = from.dropped_below;
   content_->compaction = from.compaction;
+  content_->history = partition_history{from.history};
+  content_->last_stamp = from.last_stamp;
   for (const auto& [offset, times] : content_->timed)
     if (content_->is_settled_by_each_group(just(offset)))
       content_->dormant.add(just(offset));
@@ -59,30 +61,20 @@ offset_set groups_state::content::settled_in_common() const {
   return common;
 }
 
-offset_set groups_state::content::not_kept(offset_set some) const {
-  if (kept_from)
-    for (const auto& kept : unkept.outside({*kept_from, next}))
-      some.remove(kept);
-  return some;
-}
-
-offset_set groups_state::content::settled_for_good() const {
-  auto settled = settled_by_all;
-  settled.unite(settled_in_common());
-  settled = not_kept(std::move(settled));
-  settled.unite(transactions.rolled_back()); // also where retention keeps them
-  return settled;
-}
-
 void groups_state::content::prune() {
   prune_addressed();
   prune_rollbacks();
+  if (history.purged().range_count() <= partition_history::purged_ranges_exact)
+    return;
+  const auto trashed = trash.messages();
+  history.merge_purged(std::min({first_kept().value_or(next), settled_in_common().floor(),
+                                 trashed.empty() ? next : trashed.front().first}));
 }
 
 void groups_state::content::prune_rollbacks() {
   if (transactions.remembered_ranges() <= transaction_table::rollbacks_remembered)
     return;
-  auto needed_from = std::min(kept_from.value_or(next), transactions.retention_end());
+  auto needed_from = std::min(first_kept().value_or(next), transactions.retention_end());
   if (!transactions.undecided_offsets().empty())
     needed_from = std::min(needed_from, transactions.undecided_offsets().first());
   for (const auto& [name, each] : groups)
@@ -103,7 +95,7 @@ void groups_state::content::prune_rollbacks() {
 void groups_state::content::prune_addressed() {
   if (addressed.empty() || groups.empty())
     return;
-  auto lowest = kept_from.value_or(next);
+  auto lowest = first_kept().value_or(next);
   for (const auto& [name, each] : groups)
     lowest = std::min(lowest, each.first_needed());
   if (!unclaimed.empty())
@@ -164,8 +156,12 @@ void groups_state::content::create(const group_record& r, groups_listener* liste
                           ? settled_in_common().outside({message_offset{}, std::min(r.start, next)})
                           : offset_ranges{};
   const auto waiting = without(passed, settled_by_all.ranges());
+  // A restored group gets from history what the others have settled since its removal.
+  const bool resumes = r.action == group_action::restore && history.from();
+  const auto gone = with_unloaded(resumes ? out_of_reach() : out_of_reach_for_new_group());
   settle_for_good();
-  const auto& made = insert(group{r, with_unloaded(out_of_reach_for_new_group()), addressed, next});
+  const auto& made = insert(group{r, gone, addressed, next});
+  history.unsettle(made.floor());
   keep_unclaimed(made, waiting);
   const auto open = made.settled().outside({message_offset{}, next});
   for (const auto& range : open) {
@@ -193,8 +189,14 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
   const bool has_own =
       !dead_letters.empty() || !gone.skipped().empty() ||
       std::ranges::find(addressed, g.name(), &addressed_range::group) != addressed.end();
-  if (!is_last || cause == discard_cause::group_deleted || has_own)
-    discard(&gone, {cause, r.discard, all, dead_letters});
+  if (!is_last || cause == discard_cause::group_deleted || has_own ||
+      r.scope != purge_scope::unrecorded)
+    discard(&gone, {cause, r.discard, all, dead_letters, {}, r.scope});
+  const auto is_passive = [&g](const auto& each) {
+    return &each.second == &g || each.second.policy().claims_nothing;
+  };
+  if (!g.policy().claims_nothing && std::ranges::all_of(groups, is_passive))
+    unclaimed.unite(offset_set{g.settled().outside(all.front())});
   if (listener)
     listener->removed(g);
   transactions.parts().forget_group(g.name());
@@ -212,7 +214,7 @@ void groups_state::content::seek(group& g, const group_record& r, groups_listene
   settle_for_good();
   const auto gone = with_unloaded(trash.seekable().empty() ? settled_by_all : out_of_reach());
   const offset_range skipped{message_offset{}, std::min(r.start, next)};
-  discard(&g, {discard_cause::seek, r.discard, {&skipped, 1}, {}, r.kept_until});
+  discard(&g, {discard_cause::seek, r.discard, {&skipped, 1}, {}, r.kept_until, r.scope});
   const auto again = g.go_back({skipped.end, next}, gone, addressed);
   if (listener)
     listener->passed(g, skipped.end);
@@ -236,7 +238,7 @@ seek_effect groups_state::content::effect_of(const group& g, const group_record&
 }
 
 void groups_state::content::purge(group& g, const group_record& r, groups_listener* listener) {
-  discard(&g, {discard_cause::purge, r.discard, r.purged});
+  discard(&g, {discard_cause::purge, r.discard, r.purged, {}, {}, r.scope});
   for (auto range : r.purged) {
     range.end = std::min(range.end, next);
     if (range.first >= range.end)
@@ -273,7 +275,9 @@ void groups_state::content::commit(group& g, const group_record& r, groups_liste
 }
 
 void groups_state::content::acknowledge(group& g, offset_range range) {
-  if (!unclaimed.empty())
+  if (g.policy().claims_nothing)
+    keep_unclaimed(g, g.settled().outside(range));
+  else if (!unclaimed.empty())
     for (const auto& received : g.settled().outside(range))
       unclaimed.remove(received);
   g.ack(range);
@@ -325,7 +329,7 @@ void groups_state::apply(const group_record& r, groups_listener* listener) {
   else if (r.action == group_action::release)
     content_->release(r);
   else if (r.action == group_action::purge_backlog)
-    content_->discard_backlog(r.start, discard_cause::purge, r.discard);
+    content_->purge_backlog(r);
   else if (auto* const found = content_->find(r.group))
     content_->change_one(found, [&] { content_->change(*found, r, listener); });
   else if (r.action == group_action::create)
@@ -385,9 +389,12 @@ std::vector<message_offset> groups_state::content::apply(const group_changes& ch
   for (const auto& each : changes.dead) {
     if (each.offset >= next)
       continue;
+    if (g->policy().claims_nothing)
+      keep_unclaimed(*g, g->settled().outside(just(each.offset)));
+    else
+      unclaimed.remove(just(each.offset));
     if (g->bury(each) == effect::changed)
       buried.push_back(each.offset);
-    unclaimed.remove(just(each.offset));
     settled(just(each.offset));
   }
   offset_ranges again; // a seek may have reopened a message whose dead letter is in the trash
@@ -425,39 +432,6 @@ std::vector<message_offset> groups_state::apply(const redrive_record& r) {
   return purged;
 }
 
-/// No seek and no later group gets what is dropped: `settled_by_all` says so.
-void groups_state::apply(const retention_record& r, groups_listener* listener) {
-  auto& me = *content_;
-  me.lowest_needed.reset();
-  const offset_range dropped{message_offset{}, std::min(r.dropped_below, me.next)};
-  for (auto& [name, each] : me.groups) {
-    me.discard(&each, {discard_cause::retention, r.discard, {&dropped, 1}});
-    if (listener)
-      listener->passed(each, dropped.end);
-  }
-  me.discard_backlog(dropped.end, discard_cause::retention, r.discard);
-  me.forget_rolled_back(me.transactions.undecided_offsets().inside(dropped));
-  me.transactions.expire(dropped.end);
-  me.settled_by_all.add(dropped);
-  me.dropped_below = std::max(me.dropped_below, dropped.end);
-  if (r.kept_from && (!me.kept_from || r.keeps_unread))
-    me.begin_keeping(r);
-  if (!r.kept_from)
-    me.kept_from.reset();
-  else
-    me.kept_from = std::max({*me.kept_from, std::min(*r.kept_from, me.next), dropped.end});
-  me.unkept.remove({message_offset{}, me.kept_from.value_or(me.next)});
-  me.forget_times({message_offset{}, me.next});
-  me.prune();
-}
-
-/// Messages that were released before may be gone, so they are not kept.
-void groups_state::content::begin_keeping(const retention_record& r) {
-  const auto gone = r.keeps_unread ? settled_for_good() : offset_set{};
-  kept_from = r.keeps_unread ? std::min(gone.floor(), next) : next;
-  unkept = offset_set{gone.inside({*kept_from, next})};
-}
-
 std::vector<message_offset> groups_state::apply(const transfer_record& r, log_index at) {
   auto* const found = content_->find(r.group);
   return found ? found->apply(r, at) : std::vector<message_offset>{};
@@ -478,6 +452,7 @@ void groups_state::snapshot(partition_snapshot& into) const {
   into.unclaimed = content_->unclaimed.ranges();
   into.unkept = content_->unkept.ranges();
   into.compaction = content_->compaction;
+  into.history = content_->history.snapshot();
 }
 
 } // namespace waybill

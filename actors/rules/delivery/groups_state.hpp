@@ -19,6 +19,7 @@ namespace waybill {
 
 class expiry_runs;
 class group;
+class partition_history;
 class transaction_table;
 class trash_list;
 struct piece_header;
@@ -65,6 +66,8 @@ public:
   groups_state& operator=(groups_state&&) noexcept;
 
   // ---- Committed entries, in log order. A listener may be null.
+  /// Comes before each entry.
+  void pass_time(wall_time stamp);
   /// Messages [first, end) are in the log. @pre `first` is the next offset
   /// @param only a redrive's group; all other groups settle the messages on arrival (`for_others`)
   void apply_messages(offset_range messages, const std::optional<std::string>& only);
@@ -100,13 +103,24 @@ public:
 
   // ---- The partition
   /// Fills groups, addressed, settled_by_all, timed, expiries, kept_from, is_closed,
-  /// transactions, trash, unclaimed, unkept and compaction.
+  /// transactions, trash, unclaimed, unkept, compaction and history.
   void snapshot(partition_snapshot& into) const;
   /// Of each group, by name: see `group::digest`.
   [[nodiscard]] std::vector<books_mark::part> digests(bool has_sums) const;
   /// Offsets that must stay in the log: unsettled by some group, undecided, or kept although
   /// settled. Without a group these are all but `settled_by_all`.
   [[nodiscard]] std::vector<offset_range> needed() const;
+  /// `needed` has these two parts. The first never gives way to space.
+  [[nodiscard]] std::vector<offset_range> owed_or_promised() const;
+  [[nodiscard]] std::vector<offset_range> history_only() const;
+  [[nodiscard]] const partition_history& history() const;
+  /// The first message that history would keep; without history, the log's end.
+  [[nodiscard]] message_offset history_start() const;
+  /// Every group had settled the earlier messages at that time, as far as history knows.
+  [[nodiscard]] message_offset settled_at(wall_time then) const;
+  /// The part of the range that no reader may get: retention or a request has dropped it, or it was
+  /// purged for all groups and has left the trash.
+  [[nodiscard]] std::vector<offset_range> deleted_in(offset_range range) const;
   [[nodiscard]] const trash_list& trash() const;
   [[nodiscard]] const compaction_state& compaction() const;
   /// Earlier messages of the trash can return only under new offsets.

@@ -43,7 +43,8 @@ void groups_state::content::forget_times(offset_range settled) {
   constexpr std::uint64_t dormant_max = 200'000;
   for (auto at = timed.lower_bound(settled.first); at != timed.end() && at->first < settled.end;) {
     const auto [offset, times] = *at;
-    if (is_settled_for_good(offset) && !trash.seekable().contains(offset) &&
+    const bool waits_in_history = history.from() && times.not_before > last_stamp;
+    if (is_settled_for_good(offset) && !waits_in_history && !trash.seekable().contains(offset) &&
         (times.not_before == wall_time{} || !trash.may_reopen(offset))) {
       dormant.remove(just(offset));
       at = timed.erase(at);

@@ -132,10 +132,12 @@ std::vector<offset_range> groups_state::content::apply(const page_change& change
   if (change.action == page_action::load)
     for (const auto& range : ranges) // a group may have started behind the unloaded page
       unclaimed.remove(range);
-  if (change.action != page_action::unload || !kept_from)
+  const auto first = first_kept();
+  if (change.action != page_action::unload || !first)
     return ranges;
+  const auto released = not_kept(offset_set{ranges});
   for (const auto& range : ranges)
-    if (range.first > *kept_from && unkept.inside(range).empty() &&
+    if (range.first > *first && released.inside(range).empty() &&
         !settled_by_all.contains(message_offset{range.first.value - 1}) &&
         !settled_by_all.contains(range.end))
       settled_by_all.remove(range);

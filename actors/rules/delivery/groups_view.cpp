@@ -31,11 +31,6 @@ std::size_t groups_state::counted_groups() const { return group_count() - conten
 
 std::size_t groups_state::group_count() const { return content_->groups.size(); }
 
-std::vector<offset_range> groups_state::needed() const {
-  return content_->not_kept(content_->settled_in_common())
-      .outside({message_offset{}, content_->next});
-}
-
 const transaction_table& groups_state::transactions() const { return content_->transactions; }
 
 const timed_messages& groups_state::timed() const { return content_->timed; }
@@ -120,7 +115,7 @@ bool groups_state::is_closed() const { return content_->is_closed; }
 
 bool groups_state::is_empty() const {
   if (content_->groups.empty())
-    return needed().empty();
+    return owed_or_promised().empty();
   if (!transactions().undecided_offsets().empty() || !content_->unclaimed.empty())
     return false;
   return std::ranges::all_of(content_->groups, [this](const auto& each) {

@@ -26,8 +26,24 @@ message_offset first_unread(const groups_state& state) {
 
 message_offset log_start_of(const groups_state& state) {
   const auto next = state.read().next;
-  return std::min({first_unread(state), state.kept_from().value_or(next),
+  const auto promised = state.history().purged().first_outside(state.kept_from().value_or(next));
+  return std::min({first_unread(state), promised, state.history_start(),
                    state.trash().seekable().first_inside(state.reopenable_from()).value_or(next)});
+}
+
+std::vector<offset_range> unsettled_without_groups(const groups_state& state) {
+  return state.read().settled_in_common().outside({message_offset{}, state.read().next});
+}
+
+std::vector<offset_range> released_from(const groups_state& state, message_offset first) {
+  const auto& all = state.read();
+  const offset_range later{std::max(first, all.dropped_below), all.next};
+  auto gone =
+      without(all.out_of_reach().inside(later), all.transactions.rolled_back().inside(later));
+  gone = without(gone, all.history.purged().inside(later));
+  for (const auto& each : all.addressed)
+    gone = without(gone, {each.offsets});
+  return gone;
 }
 
 group_position position_of(const groups_state& state, std::string_view group) {
@@ -100,9 +116,12 @@ std::vector<offset_range> discarded_in(const groups_state& state, offset_range r
   offset_ranges found;
   for (const auto& [id, each] : all.trash.items())
     std::ranges::copy(each.messages.inside(range), std::back_inserter(found));
-  if (found.empty())
+  const auto purged = all.history.purged().inside(range);
+  if (found.empty() && purged.empty())
     return found;
   found = without(to_set(std::move(found)), all.trash.seekable().inside(range));
+  found.insert(found.end(), purged.begin(), purged.end());
+  found = to_set(std::move(found));
   return found.empty() ? found : without(found, state.needed());
 }
 

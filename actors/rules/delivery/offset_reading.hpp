@@ -12,6 +12,11 @@ namespace waybill {
 [[nodiscard]] message_offset first_unread(const groups_state& state);
 /// The first message that is unread, or that the topic or the trash keeps for readers.
 [[nodiscard]] message_offset log_start_of(const groups_state& state);
+/// The messages that wait for a first group. @pre there is no group
+[[nodiscard]] std::vector<offset_range> unsettled_without_groups(const groups_state& state);
+/// The messages from this offset on that a group would have got, and can get no more.
+[[nodiscard]] std::vector<offset_range> released_from(const groups_state& state,
+                                                      message_offset first);
 /// That of a group of the kind `leases` is its floor.
 [[nodiscard]] group_position position_of(const groups_state& state, std::string_view group);
 /// A commit beyond the end of the log stores its leader epoch in this form, which is below -1. The
@@ -35,7 +40,7 @@ namespace waybill {
 /// The first message from `from` on that is not due and that waits for some group, with its time.
 [[nodiscard]] std::optional<std::pair<message_offset, wall_time>>
 first_delayed(const groups_state& state, message_offset from, wall_time now);
-/// The part of the range that only the trash keeps, and only for a restore.
+/// The part of the range that only the trash keeps, for a restore, or that was purged for all.
 [[nodiscard]] std::vector<offset_range> discarded_in(const groups_state& state, offset_range range);
 /// Changes whenever `first_delayed` may have moved back.
 [[nodiscard]] std::uint64_t revivals_of(const groups_state& state);

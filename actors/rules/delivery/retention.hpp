@@ -71,6 +71,10 @@ public:
                              message_offset first_unread = {UINT64_MAX},
                              message_offset end = {UINT64_MAX});
 
+  /// The end of the messages that were published so long ago, or earlier.
+  [[nodiscard]] message_offset older_than(milliseconds age, wall_time now) const {
+    return beyond(age, 0, now);
+  }
   /// The end of the messages that the last look found endangered; they may go at the next.
   [[nodiscard]] message_offset warned_below() const noexcept { return warned_below_; }
   /// The settings have changed: no more messages go until a further look has found them endangered.

@@ -25,9 +25,16 @@ void scale_bridged(trash_list::item& of, std::uint64_t messages_before) {
   of.label.bridged = std::max<std::uint64_t>(1, static_cast<std::uint64_t>(share));
 }
 
+/// All replicas must agree on this, so for some causes only the record can say it.
+bool gives_way_first(const discard_terms& terms) {
+  return terms.is_automatic ||
+         (is_routine(terms.cause) && terms.cause != discard_cause::start_at_end &&
+          terms.cause != discard_cause::unfetched_commit);
+}
+
 /// Lower ones give way first. A seek's messages stay in their group when its item goes.
 int rank_of(const trash_list::item& of) {
-  if (is_routine(of.label.terms.cause))
+  if (gives_way_first(of.label.terms) || of.is_empty())
     return 0;
   return of.label.terms.cause == discard_cause::seek ? 1 : 2;
 }
@@ -112,7 +119,7 @@ void trash_list::keep_bounds(item& newest) {
     const item* oldest = nullptr;
     for (const auto& [id, each] : items_) {
       all += range_count_of(each);
-      routine += is_routine(each.label.terms.cause) ? range_count_of(each) : 0;
+      routine += gives_way_first(each.label.terms) ? range_count_of(each) : 0;
       if (oldest == nullptr || rank_of(each) < rank_of(*oldest))
         oldest = &each;
     }
@@ -128,7 +135,7 @@ void trash_list::keep_bounds(item& newest) {
         continue;
       }
     }
-    if (items_.size() == 1 && !is_routine(oldest->label.terms.cause))
+    if (items_.size() == 1 && !gives_way_first(oldest->label.terms))
       return; // the group's own limits bound one discard
     const bool was_newest = oldest == &newest;
     note_end(oldest->label, {trash_exit::limit, at});
@@ -174,6 +181,13 @@ void trash_list::remove(offset_set item::*part, const item_filter& matches,
   }
   if (is_seekable_changed)
     find_seekable();
+}
+
+void trash_list::end_if_empty(std::uint64_t id, const removal& how) {
+  if (const auto* const found = find(id); found != nullptr && found->is_empty()) {
+    note_end(found->label, how);
+    items_.erase(id);
+  }
 }
 
 void trash_list::note_end(const trash_label& label, const removal& how) {

@@ -15,8 +15,8 @@
 
 namespace waybill {
 
-/// Invariants: no item is empty, and none has a rolled-back message. A group's dead letter is in
-/// one item at most, and then the group does not hold it.
+/// Invariants: only a removed group's item may be empty, and none has a rolled-back message. A
+/// group's dead letter is in one item at most, and then the group does not hold it.
 class trash_list {
 public:
   // All replicas must agree on these bounds, so they are no settings.
@@ -30,6 +30,7 @@ public:
   struct item {
     trash_label label;
     offset_set messages, dead_letters;
+    [[nodiscard]] bool is_empty() const { return messages.empty() && dead_letters.empty(); }
     [[nodiscard]] trash_item snapshot() const;
   };
   /// Why, when and by whom messages leave the trash.
@@ -48,6 +49,9 @@ public:
   /// @param label without an id @param settled what the group has settled; null: no gap is bridged
   void add(trash_label label, std::span<const offset_range> messages,
            std::span<const offset_range> dead_letters, const offset_set* settled = nullptr);
+  /// For a group that is removed without a backlog here, so that it can return in every partition.
+  void add_empty(trash_label label) { keep_bounds(item_for(std::move(label))); }
+  void end_if_empty(std::uint64_t id, const removal& how);
   /// Takes these offsets out of the matching items' messages, or of their dead letters.
   void remove_messages(const item_filter& matches, std::span<const offset_range> offsets,
                        const removal& how);

@@ -35,8 +35,9 @@ std::vector<departure> parse_departures(std::string_view notes) {
 std::vector<departure> plan_departures(std::vector<deleted_topic> all,
                                        const deleted_topic_limits& most, wall_time now) {
   std::ranges::sort(all, {}, [&](const deleted_topic& each) {
-    return std::tuple{each.kept_until > now, each.bytes_here <= most.bytes_max, !each.is_automatic,
-                      each.deleted, each.id};
+    return std::tuple{each.kept_until > now, each.bytes_here <= most.bytes_max,
+                      !each.is_automatic,    !each.is_empty,
+                      each.deleted,          each.id};
   });
   std::uint64_t topics = all.size(), partitions = 0;
   for (const auto& each : all)
@@ -84,7 +85,8 @@ std::string why_not_in_trash(std::string_view notes, const std::string& name, to
            "; only a backup can bring it back";
   return "the trash has no " + std::string{id == topic_id{} ? "" : "such "} + "deleted topic \"" +
          name +
-         "\": it may have been restored, or was empty or deleted permanently; `waybill trash "
+         "\": it may have been restored, or was an empty queue or deleted permanently; `waybill "
+         "trash "
          "list` shows what is there";
 }
 

@@ -20,6 +20,7 @@ struct deleted_topic {
   std::uint32_t partitions = 1;
   std::uint64_t bytes_here = 0; ///< 0: this node has no replica of it
   bool is_automatic = false;    ///< no user has asked for the deletion
+  bool is_empty = false;
 };
 
 /// What this node can spare for deleted topics.
@@ -40,8 +41,8 @@ struct departure {
 };
 
 /// Those that have expired or could never fit, and as many more as their number demands: automatic
-/// deletions first, so that temporary queues do not push out an accident, and then the oldest.
-/// `plan_evictions` decides about the disk space of the rest.
+/// deletions and empty topics first, so that temporary queues do not push out an accident, and then
+/// the oldest. `plan_space` decides about the disk space of the rest.
 [[nodiscard]] std::vector<departure>
 plan_departures(std::vector<deleted_topic> all, const deleted_topic_limits& most, wall_time now);
 

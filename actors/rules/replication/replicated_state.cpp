@@ -3,6 +3,7 @@
 
 #include "actors/rules/delivery/groups_compaction.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
+#include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "storage/model/assert.hpp"
@@ -62,6 +63,13 @@ dead_letter_put letter_restored(partition_id partition, const std::string& group
   dead_letter_put restored{partition, group, {}, true};
   restored.letter.offset = offset;
   return restored;
+}
+
+offset_ranges joined(offset_ranges some, const offset_ranges& more) {
+  if (more.empty())
+    return some;
+  some.insert(some.end(), more.begin(), more.end());
+  return to_set(std::move(some));
 }
 
 /// Gives each item its share of the bytes that only the trash keeps in the log.
@@ -130,6 +138,9 @@ std::optional<books_mark> replicated_state::mark_before(const entry& e) const {
         digest_of({mark.parts.front().digest, compacted.covered.sum, compacted.pieces.size(),
                    compacted.removed.superseded.sum, compacted.removed.tombstones.sum,
                    compacted.removed.invisible.sum, compacted.released.sum});
+  if (const auto& history = groups_.history(); history.from())
+    mark.parts.front().digest =
+        digest_of({mark.parts.front().digest, history.from()->value, history.purged().count()});
   for (const auto& each : growth_.splits)
     mark.parts.front().digest = digest_of({mark.parts.front().digest, each.count, each.end.value});
   const auto groups = groups_.digests(has_sums_);
@@ -143,6 +154,7 @@ applied_entry replicated_state::apply(const entry& e, const own_entry& known,
   applied_entry result;
   result.mark = mark_before(e);
   note_epoch(e);
+  groups_.pass_time(e.stamped);
   requests_.pass_time(e.stamped);
   sequences_.pass_time(e.stamped);
   switch (e.kind) {
@@ -244,6 +256,9 @@ void replicated_state::apply_retention(const entry& e, groups_listener* listener
   const auto& record =
       into.record.emplace<retention_record>(must(decode_retention_record(e.body.view())));
   into.unread = groups_.unread_below(std::min(record.dropped_below, next_offset_));
+  if (record.history == history_action::cut ||
+      (record.dropped_below > dropped_below_ && record.discard.cause != discard_cause::retention))
+    hurry_checkpoint();
   dropped_below_ = std::max(dropped_below_, std::min(record.dropped_below, next_offset_));
   const auto expired_before = groups_.transactions().counts().expired.count;
   groups_.apply(record, listener);
@@ -327,7 +342,8 @@ void replicated_state::apply_group(const entry& e, groups_listener* listener, ap
       record.discard.cause == discard_cause::none)
     into.unread = groups_.unread_below(std::min(record.start, next_offset_));
   if (record.action == group_action::purge_backlog)
-    into.unread = groups_.unclaimed_below(record.start);
+    into.unread = groups_.group_count() == 0 ? groups_.unread_below(record.start)
+                                             : groups_.unclaimed_below(record.start);
   if (record.action == group_action::seek || record.action == group_action::purge ||
       !record.unfetched.empty())
     into.before_seek = groups_.counts_of(record.group);
@@ -341,6 +357,8 @@ void replicated_state::apply_group(const entry& e, groups_listener* listener, ap
         into.letters.emplace_back(letter_restored(e.partition, record.group, offset));
   if (record.action == group_action::release &&
       (record.exit == trash_exit::evicted || record.exit == trash_exit::emptied))
+    hurry_checkpoint();
+  if (record.scope == purge_scope::topic && record.discard.until == wall_time{})
     hurry_checkpoint();
 }
 
@@ -398,18 +416,17 @@ std::optional<milliseconds> replicated_state::next_checkpoint_on_full_disk() con
 }
 
 checkpoint replicated_state::make_checkpoint(milliseconds now) {
-  auto needed = groups_.needed();
-  const auto pinned = without(groups_.trash().messages(), needed);
-  if (const auto rollbacks = groups_.pinned_rollbacks(); !pinned.empty() || !rollbacks.empty()) {
-    needed.insert(needed.end(), rollbacks.begin(), rollbacks.end());
-    needed.insert(needed.end(), pinned.begin(), pinned.end());
-    needed = to_set(std::move(needed));
-  }
+  const auto firm = joined(groups_.owed_or_promised(), groups_.pinned_rollbacks());
+  const auto pinned = without(groups_.trash().messages(), firm);
+  const auto history = without(without(groups_.history().ranges(next_offset_), firm), pinned);
+  const auto needed = joined(joined(firm, pinned), history);
   keeper_.trim(needed.empty() ? next_offset_ : needed.front().first);
   checkpointed_at_ = now;
   bytes_since_checkpoint_ = 0;
   checkpoint made{snapshot(), without(needed, offsets_in_pieces(groups_.compaction()))};
   estimate_pinned(made.state.trash, pinned, keeper_);
+  made.state.space = {history, pinned,
+                      without(groups_.deleted_in({message_offset{}, next_offset_}), needed)};
   return made;
 }
 

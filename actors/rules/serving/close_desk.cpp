@@ -46,7 +46,7 @@ close_verdict close_desk::judge(const close_wish& wish) const {
     if (wish.if_no_letters && context_.leases().has_letters(each))
       return close_verdict::not_empty;
   // Who asks for no messages and no dead letters means the settled ones that `keep` holds too.
-  if (wish.if_empty && wish.if_no_letters && !context_.groups().needed().empty())
+  if (wish.if_empty && wish.if_no_letters && !context_.groups().owed_or_promised().empty())
     return close_verdict::not_empty;
   if (wish.if_empty &&
       (lead.log().next_offset() != lead.state().next_offset() || !context_.groups().is_empty()))

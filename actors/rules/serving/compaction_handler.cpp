@@ -4,6 +4,9 @@
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
+#include "storage/model/pieces.hpp"
+
+#include <utility>
 
 namespace waybill {
 namespace {
@@ -27,18 +30,39 @@ void compaction_handler::set(const std::optional<compaction_settings>& settings)
     return;
   pass_.reset();
   next_at_ = {};
-  if (!settings)
-    host_->pass_ended({ec::none, {}});
+  if (settings)
+    return;
+  host_->pass_ended({ec::none, {}});
+  idle_.clear();
+}
+
+/// Only compaction may be able to free a full disk, so it may use a quarter of the reserve.
+bool compaction_handler::lacks_space() const {
+  return is_a_disk_full(context_) &&
+         std::cmp_greater(reserve_used_, context_.bounds().storage.disk_free_min / 4);
+}
+
+void compaction_handler::charge_reserve(const shared_bytes& piece) {
+  const auto header = decode_piece_header(piece.view());
+  if (!header || !is_a_disk_full(context_)) {
+    reserve_used_ = 0;
+    return;
+  }
+  const auto saved =
+      header->removed.all().count * context_.lead().state().keeper().message_bytes_mean();
+  reserve_used_ += static_cast<std::int64_t>(piece.size()) - static_cast<std::int64_t>(saved);
 }
 
 bool compaction_handler::is_allowed() const {
   return !context_.lead().refusal() && !context_.retention().is_in_doubt && !context_.closed() &&
-         !is_a_disk_full(context_);
+         !lacks_space();
 }
 
 compaction_limit compaction_handler::limit() const {
   const auto& groups = context_.groups();
   auto limit = compactable_end(groups);
+  if (const auto first = first_of_expired_groups(groups); first && *first < limit.end)
+    limit = {*first, "the trash"};
   const auto now = context_.lead().stamp();
   for (auto at = groups.timed().lower_bound(groups.compaction().horizon);
        at != groups.timed().end() && at->first < limit.end; ++at)
@@ -52,7 +76,7 @@ std::string compaction_handler::holder() const {
     return {};
   if (context_.retention().is_in_doubt)
     return "the coordinator";
-  return is_a_disk_full(context_) ? "free disk space" : limit().holder;
+  return lacks_space() ? "free disk space" : limit().holder;
 }
 
 void compaction_handler::rest(milliseconds duration) {
@@ -78,6 +102,8 @@ void compaction_handler::look() {
       std::min(compaction_interval_max, context_.bounds().partitions.retention_interval);
   const auto lag_min = settings_->lag_min;
   rest(std::chrono::ceil<milliseconds>(interval * (1 + context_.draw()) / 2));
+  if (!pass_ && is_allowed())
+    idle_.look(settings_->lag_max);
   if (!is_allowed())
     pass_.reset();
   else if (pass_)
@@ -188,11 +214,14 @@ void compaction_handler::take(const result<compaction_step>& step) {
   if (step->piece.size() == 0)
     return;
   is_waiting_ = true;
+  charge_reserve(step->piece);
   context_.lead().append(
       entry_kind::piece, 0, step->piece,
       [this, until_next_look, is_last = step->is_last](const result<applied_entry>& outcome) {
         is_waiting_ = false;
         const bool has_effect = outcome && outcome->has_compacted;
+        if (has_effect && is_a_disk_full(context_))
+          context_.lead().state().hurry_checkpoint();
         if (has_effect && !is_last)
           return;
         pass_.reset();

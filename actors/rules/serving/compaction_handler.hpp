@@ -4,7 +4,7 @@
 
 #include "actors/rules/delivery/compaction_pass.hpp"
 #include "actors/rules/delivery/groups_compaction.hpp"
-#include "actors/rules/serving/desk_context.hpp"
+#include "actors/rules/serving/idle_readers.hpp"
 
 namespace waybill {
 
@@ -28,8 +28,9 @@ protected:
 class compaction_handler {
 public:
   /// @param host null: the topic is never compacted
-  compaction_handler(const desk_context& context, message_host& messages, compaction_host* host)
-      : context_{context}, messages_{messages}, host_{host},
+  compaction_handler(const desk_context& context, const group_desk& groups, message_host& messages,
+                     compaction_host* host)
+      : context_{context}, messages_{messages}, host_{host}, idle_{context, groups, messages},
         settings_{context.lead().terms().layout.compaction} {}
 
   /// A change ends the running pass.
@@ -41,12 +42,14 @@ public:
 
 private:
   [[nodiscard]] bool is_allowed() const;
+  [[nodiscard]] bool lacks_space() const;
   [[nodiscard]] compaction_limit limit() const;
   [[nodiscard]] bool is_due(const compaction_settings& settings, offset_range dirty) const;
   [[nodiscard]] result<void> find_visible(compaction_plan& plan) const;
   void find_old_enough(milliseconds age);
   void begin(message_offset end);
   void run_step();
+  void charge_reserve(const shared_bytes& piece);
   void take(const result<compaction_step>& step);
   void rest(milliseconds duration);
   void fail(const failure& why);
@@ -54,11 +57,14 @@ private:
   const desk_context& context_;
   message_host& messages_;
   compaction_host* host_;
+  idle_readers idle_;
   std::optional<compaction_settings> settings_;
   compaction_pass_ptr pass_;
   bool is_waiting_ = false; ///< for the host, or for a commit
   milliseconds next_at_{}, step_began_{};
   message_offset log_start_{}; ///< when the pass began
+  /// What pieces have added on a full disk, less what they have saved.
+  std::int64_t reserve_used_ = 0;
 };
 
 } // namespace waybill

@@ -3,6 +3,7 @@
 
 #include "actors/rules/delivery/expiry_runs.hpp"
 #include "actors/rules/delivery/gathering.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/filter/message_priority.hpp"
 #include "storage/model/assert.hpp"
@@ -43,7 +44,9 @@ void consumer_desk::subscribe(const join_request& request, answer_to<join_result
     const auto lease = enter(request);
     if (!lease)
       return answer(lease.error());
-    answer(join_result{*lease, *created, groups_.age_of(request.group)});
+    answer(join_result{
+        *lease, *created, groups_.age_of(request.group),
+        *created && !request.starts_at_end ? tally_of(context_.groups().history_only()).count : 0});
   });
   if (has_joined(request.consumer))
     context_.turn();

@@ -29,6 +29,9 @@ discard_terms desk_context::discarding(discard_cause cause, const discard_option
   terms.joins = terms.cause != discard_cause::seek && terms.cause != discard_cause::purge &&
                 terms.cause != discard_cause::group_deleted &&
                 terms.cause != discard_cause::group_expired;
+  terms.is_automatic = has_version_0_4() && (terms.cause == discard_cause::retention ||
+                                             terms.cause == discard_cause::start_at_end ||
+                                             terms.cause == discard_cause::unfetched_commit);
   return terms;
 }
 

@@ -28,11 +28,19 @@ public:
   [[nodiscard]] deliveries& leases() const { return leader_.leases(); }
   /// This node's disk is full, or that of a replica without which nothing is committed.
   [[nodiscard]] bool is_disk_full() const;
-  [[nodiscard]] bool is_disk_short() const { return node_.is_disk_short(); }
+  [[nodiscard]] bool has_version_0_4() const { return node_.has_version_0_4(); }
+  /// For a record that every replica will understand.
+  [[nodiscard]] purge_scope recorded(purge_scope scope) const {
+    return has_version_0_4() ? scope : purge_scope::unrecorded;
+  }
   [[nodiscard]] const retention_settings& retention() const noexcept { return retention_; }
   void set_retention(const retention_settings& settings) { retention_ = settings; }
   [[nodiscard]] milliseconds trash_keep() const {
     return retention_.trash.value_or(bounds_.trash.keep);
+  }
+  [[nodiscard]] milliseconds history() const {
+    return has_version_0_4() && trash_keep() > milliseconds{0} ? retention_.history
+                                                               : milliseconds{0};
   }
   /// For a record that discards now.
   [[nodiscard]] discard_terms discarding(discard_cause cause, const discard_options& options) const;
@@ -44,6 +52,10 @@ public:
   /// As `growth_state::count`, with the splits that are not committed yet.
   [[nodiscard]] std::uint32_t appended_count() const {
     return std::max(split_count_, leader_.state().growth().count());
+  }
+  [[nodiscard]] bool has_siblings() const {
+    const auto& counts = leader_.terms().layout.counts;
+    return appended_count() > 1 || (!counts.empty() && counts.back() > 1);
   }
   void note_compacted(bool so) { is_compacted_ = so; }
   [[nodiscard]] bool is_compacted() const {

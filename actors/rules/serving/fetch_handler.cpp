@@ -68,6 +68,8 @@ void fetch_handler::fetch(const fetch_request& request, const entry_source& read
       answer(leads ? result<fetch_result>{bounds_for(request)} : leads.error());
     });
   const auto bounds = bounds_for(request);
+  if (request.from >= bounds.high_watermark)
+    history_.note_wait();
   if (bounds.is_out_of_range || request.from >= bounds.high_watermark || request.bytes_max == 0)
     return answer(bounds);
   const auto* const listed = piece_with(context_.groups().compaction().pieces, request.from);
@@ -226,8 +228,6 @@ void fetch_handler::find(const offset_query& query, const time_searcher& search,
     end = query.ignores_times ? context_.lead().state().next_offset() : due_end_;
     end = singles.empty() ? end : std::min(end, singles.begin()->first);
   }
-  if (query.what == offset_query::kind::latest)
-    history_.note_end(end);
   if (query.what == offset_query::kind::earliest || query.what == offset_query::kind::latest)
     return answer(found_offset{query.what == offset_query::kind::earliest ? first : end});
   const auto& keeper = context_.lead().state().keeper();

@@ -24,19 +24,17 @@ offset_range add_bounded(offset_set& to, offset_range range) {
 } // namespace
 
 void fetch_history::leads() {
-  since_start_.end = context_.lead().state().next_offset();
-  unknown_.add({message_offset{}, since_start_.end});
+  unknown_.add({message_offset{}, context_.lead().state().next_offset()});
 }
 
-void fetch_history::note_end(message_offset end) {
-  since_start_.end = std::max(since_start_.end, end);
-  for (auto& [group, each] : since_creation_)
-    each.end = std::max(each.end, end);
+bool fetch_history::has_passed_over(const std::string& group, offset_range messages) const {
+  const auto own = since_creation_.find(group);
+  return own != since_creation_.end() && own->second.waits_before < waits_ &&
+         own->second.fetched.inside(messages).empty();
 }
 
 void fetch_history::note_fetch(offset_range offsets) {
-  if (const auto forgotten = add_bounded(since_start_.fetched, offsets);
-      forgotten.first < forgotten.end)
+  if (const auto forgotten = add_bounded(fetched_, offsets); forgotten.first < forgotten.end)
     unknown_.add({message_offset{}, forgotten.end});
   for (auto& [group, each] : since_creation_)
     add_bounded(each.fetched, offsets);
@@ -56,7 +54,7 @@ void fetch_history::applied(const entry& /*e*/, const applied_entry& changes,
     return;
   const offset_range again{context_.groups().first_unsettled(record->group, {}),
                            record->purged.empty() ? message_offset{} : record->purged.back().end};
-  since_start_.fetched.remove(again);
+  fetched_.remove(again);
   unknown_.remove(again);
 }
 
@@ -76,8 +74,13 @@ fetch_history::doubt fetch_history::check_commit(const std::string& group,
   const offset_range open{std::min(floor, reopened), end};
   const auto own = since_creation_.find(group);
   const bool is_known = own != since_creation_.end();
-  const auto& sent = is_known ? own->second : since_start_;
-  const auto outside = common(covered, sent.fetched.outside(open));
+  auto outside = (is_known ? own->second.fetched : fetched_).outside(open);
+  // Its position lay beyond the end of the log, so it has not read what has come before that.
+  const bool was_ahead = position && floor < *position && *position <= end &&
+                         position_of(groups, group).leader_epoch == -1;
+  if (was_ahead)
+    outside.push_back({floor, *position});
+  outside = common(covered, to_set(std::move(outside)));
   offset_set doubted{unsettled_in(groups, group, outside)};
   if (reopened < end)
     for (const auto& each : common(outside, {{reopened, end}}))
@@ -85,16 +88,15 @@ fetch_history::doubt fetch_history::check_commit(const std::string& group,
   // What lies before a proven jump was jumped over too.
   const bool has_jumped =
       is_known ? !doubted.empty() : !without(doubted.ranges(), unknown_.inside(open)).empty();
-  // A new group may have started at the end, while another client fetched the earlier messages.
-  if (!position && open.first < sent.end)
-    for (const auto& each : unsettled_in(groups, group, common(covered, {{open.first, sent.end}})))
-      doubted.add(each);
-  if (doubted.empty())
+  if (has_jumped || (was_ahead && !doubted.inside({floor, *position}).empty()))
+    return {position ? discard_cause::unfetched_commit : discard_cause::start_at_end,
+            doubted.ranges()};
+  if (context_.has_version_0_4())
     return {};
-  if (!has_jumped)
-    return {discard_cause::unverified_commit, doubted.ranges()};
-  return {position ? discard_cause::unfetched_commit : discard_cause::start_at_end,
-          doubted.ranges()};
+  // Until there is history, the trash keeps what a group may not have read.
+  auto unverified = position ? doubted.ranges() : unsettled_in(groups, group, covered);
+  return {unverified.empty() ? discard_cause::none : discard_cause::unverified_commit,
+          std::move(unverified)};
 }
 
 } // namespace waybill

@@ -17,12 +17,17 @@ public:
 
   /// An answer has taken a client from the first of these offsets to their end.
   void note_fetch(offset_range offsets);
-  /// A client has asked for the end of the log, perhaps to start there.
-  void note_end(message_offset end);
+  /// A client waits at the end of the log.
+  void note_wait() { ++waits_; }
   /// The group's members have read nothing so far: only later fetches count for its first commit.
-  void note_new_group(const std::string& group) { since_creation_.try_emplace(group); }
+  void note_new_group(const std::string& group) {
+    since_creation_.try_emplace(group, new_group{{}, waits_});
+  }
+  /// Whether the members of a group without a commit have certainly read none of these messages,
+  /// and somebody has been at the end of the log instead.
+  [[nodiscard]] bool has_passed_over(const std::string& group, offset_range messages) const;
 
-  /// The messages that a commit must not acknowledge for good.
+  /// The messages that a commit skips, because nobody has fetched them.
   struct doubt {
     discard_cause cause = discard_cause::none;
     std::vector<offset_range> messages{};
@@ -37,16 +42,16 @@ private:
   void leads() override;
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;
 
-  /// What clients were sent during some period.
-  struct responses {
+  struct new_group {
     offset_set fetched;
-    message_offset end; ///< the highest that was reported
+    std::uint64_t waits_before = 0;
   };
 
   const desk_context& context_;
-  responses since_start_;
+  offset_set fetched_;
   offset_set unknown_; ///< an earlier leader may have sent these, or this one long ago
-  std::map<std::string, responses> since_creation_; ///< for groups without a commit
+  std::uint64_t waits_ = 0;
+  std::map<std::string, new_group> since_creation_; ///< for groups without a commit
 };
 
 } // namespace waybill

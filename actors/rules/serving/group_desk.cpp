@@ -1,11 +1,14 @@
 // The entries that change a group, and their answers.
 #include "actors/rules/serving/group_desk.hpp"
 
+#include "actors/rules/cluster_version.hpp"
 #include "actors/rules/delivery/group.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "actors/rules/filter/expression.hpp"
+#include "storage/model/stream_groups.hpp"
 
 #include <algorithm>
 
@@ -45,6 +48,7 @@ group_policy changed_policy(group_policy p, const policy_update& change) {
   p.priorities = change.priorities.value_or(p.priorities);
   p.single_active = change.single_active.value_or(p.single_active);
   p.fail_for = change.fail_for.value_or(p.fail_for);
+  p.claims_nothing = change.claims_nothing.value_or(p.claims_nothing);
   p.kind = change.kind.value_or(p.kind);
   return p;
 }
@@ -205,6 +209,8 @@ result<group_record> group_desk::record_for(const std::string& group, const poli
     policy.expires = {}; // any use of a Kafka group ends its grace period
   if (policy == existing)
     return record;
+  if (policy.claims_nothing && !context_.has_version_0_4())
+    return needs_version(cluster_version_0_4, "a group that claims nothing");
   if (const auto fine = groups_state::check_policy(policy, bounds); !fine)
     return fine.error();
   if (existing && existing->kind != policy.kind && context_.leases().has_holds(group))
@@ -256,6 +262,8 @@ void group_desk::discard(const std::string& group, const discard_options& option
     return answer(*why);
   group_record record{group_action::remove, group, {}, {}};
   record.discard = context_.discarding(discard_cause::group_deleted, options);
+  if (options.cause == discard_cause::none && !amqp::is_stream_group(group))
+    record.scope = context_.recorded(purge_scope::group);
   append_change(record, std::move(answer));
 }
 
@@ -265,6 +273,9 @@ void group_desk::expire(const std::string& group) {
       context_.discarding(discard_cause::group_expired,
                           {.cause = discard_cause::group_expired,
                            .setting = "expires " + to_string(limit_value{record.policy.expires})});
+  // Another partition may have a backlog for it, and then it must be able to return here too.
+  if (context_.has_siblings() && !amqp::is_stream_group(group))
+    record.scope = context_.recorded(purge_scope::group);
   append_change(record, [](const result<void>&) {});
 }
 
@@ -296,10 +307,11 @@ void group_desk::restore(const std::string& group, std::uint64_t item, const std
   if (const auto room = context_.groups().check_create(record, changes_.size()); !room)
     return answer(room);
   record.items = {item};
-  record.purged = {entry_of(context_.groups().trash().find(item)->snapshot()).offsets};
+  const auto offsets = entry_of(context_.groups().trash().find(item)->snapshot()).offsets;
+  record.purged = to_set({offsets});
   record.discard = {.authority = user, .at = context_.lead().stamp()};
-  if (const auto loaded = context_.lead().rollbacks().load_from(
-          std::min(record.start, record.purged.front().first));
+  if (const auto loaded =
+          context_.lead().rollbacks().load_from(std::min(record.start, offsets.first));
       !loaded)
     return answer(loaded.error());
   append_change(record, answer);
@@ -386,6 +398,8 @@ void group_desk::append_seek(const std::string& group, message_offset place,
   group_record record{group_action::seek, group, {}, place};
   if (!target.for_good)
     record.kept_until = skipped_until(context_.lead().stamp(), bounds.skipped_kept);
+  else
+    record.scope = context_.recorded(purge_scope::group);
   record.discard = context_.discarding(discard_cause::seek, {target.user});
   record.discard.until = record.kept_until; // a seek keeps its own promise
   const auto unloaded =

@@ -10,9 +10,12 @@ namespace waybill {
 
 namespace {
 
-/// A seek, a purge or a restore has given it one during its grace period.
-bool has_kafka_position(const groups_state& groups, const std::string& group) {
-  return groups.policy_of(group)->kind == group_kind::offsets && position_of(groups, group).offset;
+/// A seek, a purge or a restore has given it one during its grace period. The position that it has
+/// inherited in an added partition does not count.
+bool has_kafka_position(const replicated_state& state, const std::string& group) {
+  const auto position = position_of(state.groups(), group).offset;
+  return state.groups().policy_of(group).value_or(group_policy{}).kind == group_kind::offsets &&
+         position && !(state.growth().parent && position == message_offset{});
 }
 
 } // namespace
@@ -69,7 +72,7 @@ void group_expiry::remove_due() {
     if (context_.leases().has_holds(group))
       restart(group);
     else if (context_.leases().fill_of(group)->consumers == 0 && !groups_.is_changing(group) &&
-             !has_kafka_position(context_.groups(), group))
+             !has_kafka_position(context_.lead().state(), group))
       groups_.expire(group);
 }
 

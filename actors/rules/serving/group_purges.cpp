@@ -49,6 +49,8 @@ void group_desk::purge_next(const purging_ptr& work) {
     if (!effect)
       continue; // the group was removed meanwhile
     effect->record.discard = work->terms;
+    effect->record.scope =
+        context_.recorded(work->is_for_all ? purge_scope::topic : purge_scope::group);
     auto& counts = work->current();
     effect->record.discard.joins = counts.messages > 0; // a further part of the same purge
     counts.skipped = std::max(counts.skipped, effect->skipped);
@@ -77,13 +79,17 @@ void group_desk::purge_backlog(const purging_ptr& work) {
   const auto unclaimed = work->is_for_all ? groups.unclaimed_below(end) : 0;
   if (unclaimed > 0)
     work->result.groups.push_back({.group = {}, .messages = unclaimed});
+  const bool concerns_history = (work->terms.until == wall_time{} || groups.group_count() == 0) &&
+                                groups.history_start() < end;
   if (work->only_look || !work->is_for_all ||
-      (unclaimed == 0 && groups.trash().seekable().first_inside({}).value_or(end) >= end))
+      (unclaimed == 0 && !concerns_history &&
+       groups.trash().seekable().first_inside({}).value_or(end) >= end))
     return work->answer(work->result);
   if (const auto loaded = context_.lead().rollbacks().load_before(end); !loaded)
     return work->answer(loaded.error());
   group_record record{group_action::purge_backlog, {}, {}, end};
   record.discard = work->terms;
+  record.scope = context_.recorded(purge_scope::topic);
   context_.append(entry_kind::group, record, [work](const result<applied_entry>& outcome) {
     work->answer(outcome ? result<purge_result>{work->result} : outcome.error());
   });
@@ -110,7 +116,10 @@ void group_desk::purge_unclaimed(const purging_ptr& work) {
   work->result.groups.push_back(nobody);
   if (work->only_look)
     return work->answer(work->result);
-  if (nobody.messages == 0 && nobody.in_hand == 0)
+  // That record would end the history too, and no restore could undo that.
+  const bool spares_history =
+      work->terms.until != wall_time{} && !context_.groups().history_only().empty();
+  if (nobody.in_hand == 0 && (nobody.messages == 0 || spares_history))
     return purge_backlog(work);
   if (nobody.messages == 0)
     return work->answer(work->result);

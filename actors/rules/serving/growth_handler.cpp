@@ -67,7 +67,7 @@ void growth_handler::be_born(const partition_parent& parent, const parent_respon
     for (const auto& [name, policy] : told.groups) {
       context_.append(entry_kind::group, group_record{group_action::create, name, policy, {}});
       // Without a position, `auto.offset.reset=latest` would skip the first messages.
-      if (policy.kind == group_kind::offsets && policy.expires == milliseconds{0})
+      if (policy.kind == group_kind::offsets)
         context_.append(entry_kind::group, group_record{group_action::commit, name, {}, {}});
     }
     context_.append(entry_kind::growth,

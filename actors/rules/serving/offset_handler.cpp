@@ -47,8 +47,10 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
   if (request.what == kind::detach || request.what == kind::remove)
     return remove(request, report);
   const bool is_new = request.what != kind::commit && !context_.groups().has_group(request.group);
-  if (request.what == kind::ensure && (!is_new || groups_.is_changing(request.group)))
+  if (request.what == kind::ensure && groups_.is_changing(request.group))
     return report(check_not_native(request.group));
+  if (request.what == kind::ensure && !is_new)
+    return record_start(request.group, report);
   groups_.set(request.group, change_to_offsets(request.routed_by),
               [this, request, is_new, report](const result<void>& done) {
                 if (done && is_new)
@@ -77,6 +79,22 @@ result<void> offset_handler::check_not_native(const std::string& group) const {
     return failure{ec::bad_argument, "group \"" + group + "\" of " + context_.lead().subject() +
                                          " is for consumers of another protocol"};
   return {};
+}
+
+/// The group has committed elsewhere, and its members have left. Without a position they would
+/// return at the end, past what arrives meanwhile. They began at the log's start or at its end, so
+/// in doubt they get all that they may have asked for.
+void offset_handler::record_start(const std::string& group, const answer_to<void>& answer) {
+  const auto& groups = context_.groups();
+  if (position_of(groups, group).offset || commits_appended_.contains(group) ||
+      context_.leases().has_holds(group))
+    return answer(check_not_native(group));
+  const auto floor =
+      std::min(groups.first_unsettled(group, {}), context_.lead().state().next_offset());
+  const auto first = std::min(log_start_of(groups), floor);
+  commit({offset_request::kind::commit, group,
+          fetches_.has_passed_over(group, {first, floor}) ? floor : first},
+         answer);
 }
 
 /// A former member's hold could otherwise arrive after its successor has read the position.
@@ -156,7 +174,11 @@ void offset_handler::append_commit(const offset_request& request, const answer_t
   record.metadata = request.metadata;
   record.fence = request.fence;
   record.leader_epoch = std::max(request.leader_epoch, -1);
-  if (!is_negative(request.offset) && request.offset > lead.log().next_offset())
+  // A consumer's offset may be from a log that was lost. A tool's is meant: it names no log.
+  const bool is_by_consumer =
+      request.log != 0 || request.leader_epoch >= 0 || request.fence == fence_of_transaction ||
+      position_of(context_.groups(), request.group).offset > message_offset{};
+  if (!is_negative(request.offset) && request.offset > lead.log().next_offset() && is_by_consumer)
     record.leader_epoch = beyond_the_end(record.leader_epoch);
   const auto own = pending.insert(request.offset);
   context_.append(entry_kind::group, record,

@@ -24,6 +24,7 @@ public:
   void commit_held(const held_position& position, const std::string& user);
 
 private:
+  void record_start(const std::string& group, const answer_to<void>& answer);
   void read_stable(const offset_request& request, const answer_to<void>& answer);
   void append_commit(const offset_request& request, const answer_to<void>& answer);
   void commit(const offset_request& request, const answer_to<void>& answer);

@@ -44,6 +44,7 @@ struct partition_view {
   milliseconds longest_wait{};
   transaction_view transactions{};
   compaction_view compaction{};
+  history_view history{};
 };
 
 struct topic_details {

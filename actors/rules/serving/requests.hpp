@@ -75,8 +75,9 @@ struct join_request {
 };
 struct join_result {
   milliseconds lease{};
-  bool created = false; ///< this request has created the group
-  milliseconds age{};   ///< the group is at least this old; at most its `expires`
+  bool created = false;      ///< this request has created the group
+  milliseconds age{};        ///< the group is at least this old; at most its `expires`
+  std::uint64_t history = 0; ///< with `created`: earlier messages that a seek would bring
 };
 
 // ---- Transactions
@@ -216,6 +217,7 @@ struct policy_update {
   std::optional<group_kind> kind{};
   bool only_if_default = false; ///< a group whose policy somebody has set stays as it is
   std::uint32_t routed_by = 0;  ///< the partitions that get this request; 0: it is for this one
+  std::optional<bool> claims_nothing{};
 };
 
 /// Where a group goes on reading.
@@ -302,7 +304,7 @@ struct offset_request {
     commit,
     detach, ///< removes the group if it has no position
     remove, ///< succeeds if there is no such group
-    ensure  ///< as attach, but changes no existing group; `bad_argument` for a native one
+    ensure  ///< as attach; an existing group gets a position; `bad_argument` for a native one
   };
   kind what = kind::read;
   std::string group{};

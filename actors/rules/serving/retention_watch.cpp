@@ -2,7 +2,9 @@
 #include "actors/rules/serving/retention_watch.hpp"
 
 #include "actors/rules/delivery/groups_compaction.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
+#include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 
 #include <algorithm>
@@ -52,11 +54,16 @@ void retention_watch::look(bool may_lack_groups) {
                                                               .kept_from = message_offset{},
                                                               .keeps_unread = true});
   }
+  if (const auto history = context_.history(); std::exchange(history_, history) != history)
+    looked_at_.reset();
   // With retention off, one more entry must say that settled messages are kept no longer.
-  if (!is_dropping_ && (may_lack_groups || !settings().is_off() || context_.groups().kept_from()))
+  if (!is_dropping_ && (may_lack_groups || !settings().is_off() || history_ > milliseconds{0} ||
+                        context_.groups().kept_from() || context_.groups().history().from()))
     look_at_retention();
   if (!is_letting_go_)
     let_go_of_skipped();
+  if (context_.groups().group_count() == 0)
+    discard_expired();
 }
 
 retention_settings retention_watch::in_effect() const {
@@ -81,9 +88,17 @@ void retention_watch::look_at_retention() {
   if (!is_due) // a full disk is no obstacle: this entry makes room
     return;
   const auto& groups = context_.groups();
-  auto seen =
-      lead.state().keeper().look(in_effect(), groups.kept_from(), now.wall, first_unread(groups),
-                                 groups.transactions().retention_end());
+  const auto all = in_effect();
+  // What is kept for a group that may be missing is no promise, so history stays what it is.
+  const bool takes_history = groups.history().from() && all.keep == settings().keep &&
+                             !context_.may_lack_groups() && !settings().is_in_doubt;
+  const auto reach =
+      takes_history ? std::min(first_unread(groups), groups.history_start()) : first_unread(groups);
+  auto seen = lead.state().keeper().look(all, groups.kept_from(), now.wall, reach,
+                                         groups.transactions().retention_end());
+  if (seen.change)
+    seen.change->keeps_history = seen.change->keeps_unread && takes_history;
+  add_history(seen.change);
   context_.tell(&partition_observer::endangered, seen.endangered_below);
   if (!seen.change || !lead.rollbacks().load_before(seen.change->dropped_below))
     return;
@@ -94,6 +109,66 @@ void retention_watch::look_at_retention() {
   is_dropping_ = true;
   context_.append(entry_kind::retention, *seen.change,
                   [this](const result<applied_entry>&) { is_dropping_ = false; });
+}
+
+/// History lasts for its period from the publish, and for the trash's from the last settlement. It
+/// reaches back to the first unread message, which a cut may have passed.
+void retention_watch::add_history(std::optional<retention_record>& change) const {
+  const auto& groups = context_.groups();
+  const auto from = groups.history().from();
+  const auto now = context_.time().wall;
+  std::optional<message_offset> wanted;
+  if (history_ > milliseconds{0} || (from && settings().is_in_doubt))
+    wanted = std::min(from.value_or(message_offset{}), first_unread(groups));
+  if (wanted && from && !settings().is_in_doubt)
+    wanted = std::max(*wanted, std::min(context_.lead().state().keeper().older_than(history_, now),
+                                        groups.settled_at(now - context_.trash_keep())));
+  if (wanted == from)
+    return;
+  if (!change)
+    change = retention_record{{}, groups.kept_from()};
+  change->history = wanted ? history_action::keep : history_action::end;
+  change->history_from = wanted.value_or(message_offset{});
+}
+
+history_view retention_watch::describe_history() const {
+  const auto& groups = context_.groups();
+  const auto& marks = context_.lead().state().keeper();
+  const auto now = context_.time().wall;
+  const auto kept = groups.history_only();
+  history_view view{tally_of(kept).count, marks.bytes_of(kept)};
+  if (!kept.empty())
+    view.since = now - marks.age_at(now, kept.front().first);
+  view.is_cut = groups.history().cut_before() > now - context_.history();
+  return view;
+}
+
+/// Without a group nothing settles expired messages. They wait for one, as its dead letters, until
+/// they would keep other messages out.
+void retention_watch::discard_expired() {
+  const auto& groups = context_.groups();
+  if (groups.timed_count() <= context_.bounds().delivery.timed_max / 2 ||
+      !context_.has_version_0_4())
+    return;
+  auto& lead = context_.lead();
+  const bool is_due = context_.time().steady >= expired_look_at_;
+  if (is_due)
+    expired_look_at_ = context_.time().steady + milliseconds{1'000};
+  lead.wake_at(expired_look_at_);
+  if (!is_due || lead.log().uncommitted() >= context_.bounds().partitions.waiting_max)
+    return;
+  offset_ranges expired;
+  for (const auto& [offset, times] : groups.timed())
+    if (times.expires != wall_time{} && times.expires <= lead.stamp() &&
+        !groups.transactions().undecided_offsets().contains(offset))
+      add_behind(expired, just(offset));
+  group_record record{group_action::purge_backlog, {}, {}, {}};
+  record.purged = common(expired, unsettled_without_groups(groups));
+  record.scope = purge_scope::group;
+  record.discard = context_.discarding(
+      discard_cause::time_to_live, {.cause = discard_cause::time_to_live, .setting = "expires"});
+  if (!record.purged.empty())
+    context_.append(entry_kind::group, record);
 }
 
 /// This entry makes room, so it is written on a full disk too.

@@ -14,9 +14,8 @@ served_partition::served_partition(leader_terms terms, const retention_settings&
       consumers_{context_, groups_, {with.clients, with.messages}},
       parts_{context_, offsets_, consumers_.lengths(), with.peers}, home_{context_, with.peers},
       siblings_{context_, groups_, with.growth}, growth_{context_, siblings_, with.growth},
-      compaction_{context_, with.messages, with.compaction}, producers_{context_,   retention_,
-                                                                        consumers_, parts_,
-                                                                        growth_,    with.clients},
+      compaction_{context_, groups_, with.messages, with.compaction},
+      producers_{context_, retention_, consumers_, parts_, growth_, with.clients},
       letters_{context_, with.messages, consumers_.lengths()},
       transfers_{context_, letters_, with.transfers}, trash_{context_, groups_,
                                                              consumers_.lengths(), with.messages} {

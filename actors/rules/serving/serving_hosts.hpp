@@ -19,8 +19,8 @@ class node_host {
 public:
   /// Free space is below `storage.disk-free-min`.
   [[nodiscard]] virtual bool is_disk_full() const = 0;
-  /// Free space is below twice that.
-  [[nodiscard]] virtual bool is_disk_short() const { return is_disk_full(); }
+  /// The cluster has reached `cluster_version_0_4`.
+  [[nodiscard]] virtual bool has_version_0_4() const { return true; }
   /// Of entries of all partitions that wait for the disk.
   [[nodiscard]] virtual std::uint64_t pending_bytes() const = 0;
   [[nodiscard]] virtual std::uint64_t draw() = 0;
@@ -142,6 +142,8 @@ public:
   virtual void removing(const std::string& /*group*/) {}
   /// What the partition does about groups that it may lack, if people should know; else empty.
   virtual void lacks_groups(const std::string& /*text*/) {}
+  /// Likewise about a Kafka group that holds compaction back, or has been passed by it.
+  virtual void compaction_held(const std::string& /*text*/) {}
   /// A consumer takes a message, or changes its credit.
   virtual void used() {}
   /// Messages come back without a counted attempt.

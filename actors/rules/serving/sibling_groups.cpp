@@ -41,8 +41,9 @@ void sibling_groups::leads() {
   const auto topic_age = std::chrono::abs(lead.time().wall() - lead.terms().topic_created);
   may_be_late_ =
       !is_first || lead.awaited_parent() || (host_ != nullptr && topic_age >= leader_wait / 2);
-  grace_until_ = steady() + (is_first || !lead.terms().is_clustered ? milliseconds{0} : grace());
-  asks_at_ = std::max(grace_until_, steady() + start_per_partition * count_);
+  const auto grace_until =
+      steady() + (is_first || !lead.terms().is_clustered ? milliseconds{0} : grace());
+  asks_at_ = std::max(grace_until, steady() + start_per_partition * count_);
   unreachable_at_ = steady() - milliseconds{1};
 }
 
@@ -55,11 +56,6 @@ void sibling_groups::removing(const std::string& group) {
   if (removed_.size() >= context_.bounds().delivery.groups_max)
     removed_.erase(removed_.begin());
   removed_[group] = steady();
-}
-
-/// As the trash does, before a publish is refused.
-bool sibling_groups::must_give_way() const {
-  return steady() >= grace_until_ && (context_.is_disk_full() || context_.is_disk_short());
 }
 
 parent_response sibling_groups::describe() const {
@@ -147,7 +143,7 @@ void sibling_groups::take(const inherited_group& group) {
   if (context_.groups().has_group(group.name) || (is_kafka && !may_be_late_))
     return;
   const bool expires = group.policy.expires > milliseconds{0};
-  if (is_kafka && !expires) {
+  if (is_kafka) {
     awaits_kafka_since_ = awaits_kafka_since_.value_or(steady());
     if (*awaits_kafka_since_ + kafka_wait_max * grace() <= steady())
       return;
@@ -178,9 +174,7 @@ void sibling_groups::end_round(bool has_heard_all) {
 
 void sibling_groups::report() {
   std::string text;
-  if (keeps_since_ && must_give_way())
-    text = "no longer keeps settled messages for new groups, since disk space is short: ";
-  else if (keeps_since_ && *keeps_since_ + alarm_after * grace() <= steady())
+  if (keeps_since_ && *keeps_since_ + alarm_after * grace() <= steady())
     text = "keeps settled messages for new groups: ";
   if (!text.empty())
     text += obstacle_;

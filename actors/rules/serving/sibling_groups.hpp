@@ -19,7 +19,7 @@ public:
   void set(const topic_layout& layout);
 
   /// Settled messages must stay, since a group may be missing.
-  [[nodiscard]] bool must_keep() const { return keeps_since_ && !must_give_way(); }
+  [[nodiscard]] bool must_keep() const { return keeps_since_.has_value(); }
   /// The response to a sibling.
   [[nodiscard]] parent_response describe() const;
   /// A step of each turn.
@@ -40,7 +40,6 @@ private:
 
   [[nodiscard]] milliseconds steady() const { return context_.time().steady; }
   [[nodiscard]] milliseconds grace() const { return context_.lead().terms().broadcast_grace; }
-  [[nodiscard]] bool must_give_way() const;
   void look_for_groups();
   void look_at_links();
   void ask_if_due();
@@ -58,7 +57,7 @@ private:
   bool is_asking_ = false;
   bool may_be_late_ = false; ///< a subscription may have opened without this partition
   std::optional<milliseconds> keeps_since_, awaits_kafka_since_;
-  milliseconds grace_until_{}, asks_at_{}, pause_{};
+  milliseconds asks_at_{}, pause_{};
   milliseconds unreachable_at_{};  ///< as `growth_host` has last told, or before this term
   milliseconds rounds_count_at_{}; ///< an earlier round may not see a subscription's group yet
   std::optional<round> round_;

@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/groups_compaction.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
+#include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/delivery/redriven_batch.hpp"
 #include "storage/model/request_names.hpp"
 
@@ -26,6 +27,8 @@ void trash_handler::handle(const trash_request& request, const answer_to<trash_r
     return answer(describe(request));
   if (request.what == kind::reopen)
     return reopen(answer);
+  if (request.what == kind::cut_history)
+    return cut_history(request.offsets.end, answer);
   const auto* const found = context_.groups().trash().find(request.item);
   if (found == nullptr && request.what == kind::evict)
     return answer(trash_result{}); // another node was quicker
@@ -40,9 +43,10 @@ void trash_handler::handle(const trash_request& request, const answer_to<trash_r
 
 // ---- Listing and reading ------------------------------------------------------------------------
 
-/// A shorter setting also holds for older items, but not for a seek's.
+/// A shorter setting also holds for older items, but not for a seek's, nor while it may be
+/// outdated.
 wall_time trash_handler::expiry_of(const trash_label& label) const {
-  if (label.terms.cause == discard_cause::seek)
+  if (label.terms.cause == discard_cause::seek || context_.retention().is_in_doubt)
     return label.terms.until;
   return std::min(label.terms.until, skipped_until(label.terms.at, context_.trash_keep()));
 }
@@ -85,7 +89,8 @@ void trash_handler::read(const trash_request& request, const answer_to<trash_res
 
 bool trash_handler::has_part_in_place(const item& of) const {
   return is_restored_in_place(of.label) &&
-         (!of.dead_letters.empty() || of.messages.end() > context_.groups().reopenable_from());
+         (of.is_empty() || !of.dead_letters.empty() ||
+          of.messages.end() > context_.groups().reopenable_from());
 }
 
 /// A Fetch does not show what is addressed to one group.
@@ -151,12 +156,19 @@ bool trash_handler::has_gone_unrestored(std::uint64_t id) const {
   return found != ended.end() && found->why != trash_exit::restored;
 }
 
+std::uint64_t trash_handler::missing_since_removal(const std::string& group) const {
+  if (group.empty() || context_.groups().has_group(group))
+    return 0;
+  return tally_of(released_from(context_.groups(), groups_.restored_as(group).start)).count;
+}
+
 void trash_handler::restore(const trash_request& request, const item& of,
                             const answer_to<trash_result>& answer) {
   if (const auto why = objection_to_restore(of))
     return answer(*why);
   auto found = describe({.what = request.what, .item = request.item});
   found.is_for_all_groups = is_for_all_groups(of);
+  found.missing = missing_since_removal(of.label.group);
   if (request.is_dry_run) {
     found.restored = found.items.front().messages + found.items.front().dead_letters;
     return answer(found);
@@ -233,8 +245,12 @@ void trash_handler::append_again(const trash_request& request, const trash_page&
   }
   auto record = release_record(trash_exit::restored, request.user);
   record.purged = page.covered;
-  for (const auto& [id, each] : trash.items()) // every group gets them, so none needs them twice
-    if (id == request.item || (group.empty() && !is_restored_in_place(each.label)))
+  const auto gets_them = [this](const std::string& name) {
+    return name.empty() || (context_.groups().has_group(name) && !groups_.is_changing(name));
+  };
+  for (const auto& [id, each] : trash.items()) // no group needs them twice
+    if (id == request.item ||
+        (group.empty() && !is_restored_in_place(each.label) && gets_them(each.label.group)))
       record.items.push_back(id);
   if (group.empty())
     move_positions_into_log();
@@ -310,16 +326,18 @@ void trash_handler::look() {
     return;
   const auto& trash = context_.groups().trash();
   const auto now = context_.time().wall;
-  const bool is_full = context_.is_disk_full() || lead.followers().has_full_disk();
-  if (!is_full && now < due_ && last_id_ == trash.last_id() && keep_ == context_.trash_keep())
+  const bool is_in_doubt = context_.retention().is_in_doubt;
+  if (now < due_ && last_id_ == trash.last_id() && keep_ == context_.trash_keep() &&
+      was_in_doubt_ == is_in_doubt)
     return lead.wake_at(context_.time().steady + (due_ - now));
   last_id_ = trash.last_id();
   keep_ = context_.trash_keep();
+  was_in_doubt_ = is_in_doubt;
   due_ = wall_time::max();
-  auto record = release_record(is_full ? trash_exit::evicted : trash_exit::expired, {});
+  auto record = release_record(trash_exit::expired, {});
   for (const auto& [id, each] : trash.items()) {
     const auto expires = expiry_of(each.label);
-    if (expires <= now || (is_full && each.label.terms.cause != discard_cause::seek))
+    if (expires <= now)
       record.items.push_back(id);
     else
       due_ = std::min(due_, expires);
@@ -331,6 +349,29 @@ void trash_handler::look() {
     is_releasing_ = false;
     due_ = {};
   });
+}
+
+/// This entry makes room, so it is written on a full disk too.
+void trash_handler::cut_history(message_offset end, const answer_to<trash_result>& answer) {
+  auto& state = context_.lead().state();
+  end = std::min(end, state.next_offset());
+  if (end <= state.groups().history().from().value_or(end) || end <= cutting_)
+    return answer(trash_result{});
+  if (context_.lead().log().uncommitted() >= context_.bounds().partitions.waiting_max)
+    return answer(context_.too_many_waiting());
+  const auto now = context_.time().wall;
+  const auto reach = std::max(state.keeper().age_at(now, message_offset{end.value - 1}), {});
+  retention_record record{{}, std::nullopt};
+  record.history = history_action::cut;
+  record.history_from = cutting_ = end;
+  record.cut_before = now - reach;
+  trash_result done;
+  done.history_reach = reach < context_.history() ? reach : milliseconds::max();
+  context_.append(entry_kind::retention, record,
+                  [this, done, answer](const result<applied_entry>& outcome) {
+                    cutting_ = {};
+                    answer(outcome ? result<trash_result>{done} : outcome.error());
+                  });
 }
 
 void trash_handler::reopen(const answer_to<trash_result>& answer) {

@@ -21,8 +21,7 @@ public:
 
   /// @errors as `trash_request` says; `under_way`: another request is restoring the item
   void handle(const trash_request& request, const answer_to<trash_result>& answer);
-  /// A step of each turn: releases the items whose time is over, and all when a replica's disk is
-  /// full.
+  /// A step of each turn: releases the items whose time is over.
   void look();
 
 private:
@@ -42,6 +41,8 @@ private:
   void move_positions_into_log();
   void read(const trash_request& request, const answer_to<trash_result>& answer);
   void release(const trash_request& request, const answer_to<trash_result>& answer);
+  void cut_history(message_offset end, const answer_to<trash_result>& answer);
+  [[nodiscard]] std::uint64_t missing_since_removal(const std::string& group) const;
   void reopen(const answer_to<trash_result>& answer);
   [[nodiscard]] group_record release_record(trash_exit why, const std::string& user) const;
 
@@ -55,6 +56,8 @@ private:
   wall_time due_{};
   std::uint64_t last_id_ = 0;
   milliseconds keep_{};
+  bool was_in_doubt_ = false;
+  message_offset cutting_; ///< an entry for that cut is not committed yet
 };
 
 } // namespace waybill

@@ -15,13 +15,14 @@ namespace waybill {
 /// has only undecided messages; `queue_full`: the group's length limit would undo a restore
 struct trash_request {
   enum class kind : std::uint8_t {
-    list,    ///< the items of `group`, or all
-    restore, ///< gives a part of `item` back to its group: repeat while `remaining` is above 0
-    read,    ///< a page of the messages of `item`, from `offsets.first` on
-    release, ///< the messages in `published` were stored elsewhere, and leave `item`
-    empty,   ///< deletes `item` for good; 0: the items of `group`, or all
-    evict,   ///< a node needs the disk space of the messages of `item` in `offsets`
-    reopen   ///< undoes the closing of the partition
+    list,       ///< the items of `group`, or all
+    restore,    ///< gives a part of `item` back to its group: repeat while `remaining` is above 0
+    read,       ///< a page of the messages of `item`, from `offsets.first` on
+    release,    ///< the messages in `published` were stored elsewhere, and leave `item`
+    empty,      ///< deletes `item` for good; 0: the items of `group`, or all
+    evict,      ///< a node needs the disk space of the messages of `item` in `offsets`
+    reopen,     ///< undoes the closing of the partition
+    cut_history ///< a node needs the disk space of the history before `offsets.end`
   };
   kind what = kind::list;
   std::string group{};
@@ -46,6 +47,10 @@ struct trash_result {
   /// For read, ascending. A message from the log has only offset, publishing time, body and origin.
   std::vector<dead_letter> messages{};
   message_offset next{}; ///< for read: where the next page begins
+  /// For a cut that has taken effect: how far history reaches back now; the maximum: far enough.
+  std::optional<milliseconds> history_reach{};
+  /// For the restore of a removed group: so many later messages were released before its return.
+  std::uint64_t missing = 0;
 };
 
 [[nodiscard]] inline failure nothing_to_restore() {

@@ -22,7 +22,7 @@ waybill_test(delivery_rules_test
   delivery_groups_test.cpp delivery_order_test.cpp
   delivery_purge_test.cpp diagnosis_test.cpp delivery_retention_test.cpp delivery_seek_test.cpp delivery_silence_test.cpp
   delivery_limits_test.cpp delivery_filter_test.cpp delivery_priorities_test.cpp delivery_take_test.cpp delivery_suspects_test.cpp
-  trash_test.cpp
+  partition_history_test.cpp space_planner_test.cpp trash_test.cpp
   LIBRARIES waybill_rules)
 waybill_test(delivery_model_test OPTIMISED
   SOURCES delivery_history.cpp delivery_model_test.cpp LIBRARIES waybill_rules)

@@ -1,69 +1,7 @@
-// What discards leave in the trash, what a default must not release, and what gives way.
-#include "actors/rules/delivery/offset_reading.hpp"
-#include "actors/rules/delivery/trash_eviction.hpp"
-#include "actors/rules/delivery/trash_list.hpp"
-#include "delivery_bench.hpp"
-#include "storage/model/records_codec.hpp"
+// What discards leave in the trash, and what a default must not release.
+#include "partition_state.hpp"
 
 namespace waybill::bench {
-namespace {
-
-const wall_time noon{1'000'000s};
-
-discard_terms terms_for(discard_cause cause) {
-  return {cause, "ann", noon, noon + 24h, is_routine(cause)};
-}
-
-/// A partition's replicated state, with a hundred messages and no group.
-struct partition_state {
-  partition_state() { publish(100); }
-
-  void publish(std::uint64_t count) {
-    groups.apply_messages({next, at(next.value + count)}, std::nullopt);
-    next.value += count;
-  }
-  void change(group_action action, const std::string& group, std::uint64_t start = 0,
-              discard_cause cause = discard_cause::none) {
-    group_record record{action, group, plain_policy(), at(start)};
-    if (cause != discard_cause::none)
-      record.discard = terms_for(cause);
-    if (action == group_action::purge)
-      record.purged = {range(0, start)};
-    if (action == group_action::restore || action == group_action::release)
-      record.items = {groups.trash().last_id()};
-    groups.apply(record, nullptr);
-  }
-  void ack(const std::string& group, const ranges& some) {
-    (void)groups.apply(delivery_record{{{group, some, {}, {}, {}}}}, nullptr);
-  }
-  void filter(const std::string& group, const ranges& some) {
-    (void)groups.apply(
-        delivery_record{{{group, {}, {}, {}, {}, some}}, terms_for(discard_cause::filter)},
-        nullptr);
-  }
-  [[nodiscard]] ranges unsettled(const std::string& group) const {
-    return unsettled_in(groups, group, {{at(0), next}});
-  }
-  /// As a replica that starts from a checkpoint.
-  void reload() {
-    partition_snapshot state;
-    state.next_offset = next;
-    groups.snapshot(state);
-    groups = groups_state{{}, *decode_partition_snapshot(encode(state))};
-  }
-
-  groups_state groups{{}, {}};
-  message_offset next;
-};
-
-trash_usage usage_of(std::uint32_t partition, discard_cause cause, std::uint64_t bytes,
-                     milliseconds age) {
-  return {
-      {topic_id{1}, partition},
-      {.id = 1, .cause = cause, .bytes = bytes, .offsets = range(0, 100), .discarded = noon - age}};
-}
-
-} // namespace
 
 TEST_CASE("a purge is out of reach of seeks and new groups, and a restore undoes it", "[trash]") {
   partition_state p;
@@ -173,23 +111,15 @@ TEST_CASE("routine items do not push the one accident out of a full list", "[tra
   CHECK(trash.ended().size() == trash_list::ended_max);
 }
 
-TEST_CASE("routine items give way first, from the partition that has most, and seeks never",
-          "[trash]") {
-  const std::vector usage{usage_of(0, discard_cause::seek, 900, 9h),
-                          usage_of(1, discard_cause::purge, 100, 8h),
-                          usage_of(2, discard_cause::filter, 100, 7h),
-                          usage_of(3, discard_cause::time_to_live, 400, 1h)};
-  const auto evicted = [&usage](std::uint64_t bytes_max, std::uint64_t free) {
-    std::vector<std::pair<std::uint32_t, std::uint64_t>> parts;
-    for (const auto& each : plan_evictions(usage, {.bytes_max = bytes_max}, {10'000, free, 1'000}))
-      parts.emplace_back(each.of.partition.number, each.offsets.end.value);
-    return parts;
-  };
-  using parts = std::vector<std::pair<std::uint32_t, std::uint64_t>>;
-  CHECK(evicted(0, 5'000).empty());
-  CHECK(evicted(400, 5'000) == parts{{3, 50}});
-  CHECK(evicted(0, 1'550) == parts{{3, 100}, {2, 50}});
-  CHECK(evicted(0, 1'400) == parts{{3, 100}, {2, 100}, {1, 100}});
+TEST_CASE("what clients skip by their defaults pushes no purge out of the trash", "[trash]") {
+  trash_list trash;
+  trash.add({.group = "g", .terms = terms_for(discard_cause::purge)}, ranges{range(0, 10)}, {});
+  auto terms = terms_for(discard_cause::start_at_end);
+  terms.is_automatic = true;
+  for (std::size_t i = 0; i < trash_list::items_max; ++i)
+    trash.add({.group = std::to_string(i), .terms = terms}, ranges{range(10, 11)}, {});
+  CHECK(trash.items().size() == trash_list::items_max);
+  CHECK(trash.find(1) != nullptr);
 }
 
 } // namespace waybill::bench

@@ -1,0 +1,154 @@
+// Who gets a partition's history, and what ends it.
+#include "actors/rules/delivery/partition_history.hpp"
+#include "partition_state.hpp"
+
+namespace waybill::bench {
+namespace {
+
+/// With history, and a group `g` that has acknowledged the first sixty messages.
+struct history_state : partition_state {
+  history_state() {
+    move_history(history_action::keep, 0);
+    change(group_action::create, "g");
+    ack("g", {range(0, 60)});
+  }
+  void move_history(history_action action, std::uint64_t to) {
+    retention_record record{{}, groups.kept_from()};
+    record.history = action;
+    record.history_from = at(to);
+    groups.apply(record, nullptr);
+  }
+  void discard(group_action action, const std::string& group, purge_scope scope,
+               const discard_terms& terms) {
+    group_record record{action, group, {}, next};
+    record.purged = action == group_action::purge ? ranges{range(60, 100)} : ranges{};
+    record.discard = terms;
+    record.scope = scope;
+    groups.apply(record, nullptr);
+  }
+};
+
+} // namespace
+
+TEST_CASE("a seek reaches history, and a new group does not", "[history]") {
+  history_state p;
+  p.change(group_action::create, "h");
+  p.reload();
+  CHECK(p.groups.needed() == ranges{range(0, 100)});
+  CHECK(p.groups.history_only() == ranges{range(0, 60)});
+  CHECK(log_start_of(p.groups) == at(0));
+  CHECK(p.unsettled("h") == ranges{range(60, 100)});
+  p.change(group_action::remove, "g");
+  p.change(group_action::remove, "h");
+  p.change(group_action::create, "i");
+  CHECK(p.unsettled("i") == ranges{range(60, 100)});
+  p.change(group_action::seek, "i", 10);
+  CHECK(p.unsettled("i") == ranges{range(10, 100)});
+}
+
+TEST_CASE("a cut takes nothing that is owed or promised, and nothing comes back", "[history]") {
+  history_state p;
+  p.groups.apply(
+      retention_record{
+          .dropped_below = {}, .kept_from = at(50), .keeps_unread = true, .keeps_history = true},
+      nullptr);
+  p.move_history(history_action::cut, 100);
+  CHECK(p.groups.needed() == ranges{range(50, 100)});
+  p.move_history(history_action::keep, 0);
+  p.change(group_action::seek, "g", 0);
+  CHECK(p.unsettled("g") == ranges{range(50, 100)});
+}
+
+TEST_CASE("history knows since when messages are settled, also after a seek back", "[history]") {
+  history_state p;
+  p.groups.pass_time(noon);
+  p.ack("g", {range(60, 80)});
+  p.groups.pass_time(noon + 1h);
+  CHECK(p.groups.settled_at(noon - 1s) == at(60));
+  CHECK(p.groups.settled_at(noon + 1s) == at(80));
+  p.change(group_action::seek, "g", 20);
+  p.ack("g", {range(20, 100)});
+  p.groups.pass_time(noon + 2h);
+  CHECK(p.groups.settled_at(noon + 1s) == at(20));
+  CHECK(p.groups.settled_at(noon + 1h) == at(100));
+  for (int i = 1; i <= 10'000; ++i) {
+    p.publish(1);
+    p.ack("g", {range(0, p.next.value)});
+    p.groups.pass_time(noon + 2h + i * 1min);
+  }
+  const auto a_day_ago = p.groups.settled_at(noon + 2h + 10'000min - 24h).value;
+  CHECK(a_day_ago <= 100 + 10'001 - 24 * 60);
+  CHECK(a_day_ago >= 100 + 10'000 - 36 * 60);
+  CHECK(p.groups.history().snapshot().settled.size() <= partition_history::marks_max);
+}
+
+TEST_CASE("a group's purge hides history from that group, and a topic's from all", "[history]") {
+  history_state p;
+  const auto scope = GENERATE(purge_scope::group, purge_scope::topic);
+  const bool is_for_all = scope == purge_scope::topic;
+  p.discard(group_action::purge, "g", scope, terms_for(discard_cause::purge));
+  p.reload();
+  p.change(group_action::seek, "g", 0);
+  CHECK(p.unsettled("g") == ranges{range(0, 60)});
+  CHECK(discarded_in(p.groups, range(0, 100)) == (is_for_all ? ranges{range(60, 100)} : ranges{}));
+  CHECK(p.groups.deleted_in(range(0, 100)).empty());
+  SECTION("until it is restored") {
+    p.change(group_action::restore, "g");
+    p.ack("g", {range(0, 100)});
+    CHECK(p.groups.history_only() == ranges{range(0, 100)});
+    p.change(group_action::seek, "g", 0);
+    CHECK(p.unsettled("g") == ranges{range(0, 100)});
+  }
+  SECTION("or leaves the trash") {
+    p.change(group_action::release, "");
+    CHECK(p.groups.deleted_in(range(0, 100)) == (is_for_all ? ranges{range(60, 100)} : ranges{}));
+    CHECK(p.groups.needed() == ranges{range(0, is_for_all ? 60 : 100)});
+  }
+}
+
+TEST_CASE("a permanent purge of a topic takes its history too", "[history]") {
+  history_state p;
+  const discard_terms permanent{discard_cause::purge, "ann", noon};
+  p.discard(group_action::purge, "g", purge_scope::topic, permanent);
+  p.discard(group_action::purge_backlog, "", purge_scope::topic, permanent);
+  CHECK(p.groups.needed().empty());
+  CHECK(p.groups.deleted_in(range(0, 100)) == ranges{range(0, 100)});
+  CHECK(log_start_of(p.groups) == at(100));
+}
+
+TEST_CASE("a group without a backlog is restored, with what came meanwhile", "[history]") {
+  history_state p;
+  p.change(group_action::create, "h");
+  p.ack("h", {range(0, 100)});
+  p.discard(group_action::remove, "h", purge_scope::group, terms_for(discard_cause::group_deleted));
+  p.publish(20);
+  p.ack("g", {range(0, 120)});
+  p.reload();
+  REQUIRE(p.groups.trash().items().size() == 1);
+  CHECK(released_from(p.groups, at(100)).empty());
+  p.move_history(history_action::cut, 105);
+  CHECK(released_from(p.groups, at(100)) == ranges{range(100, 105)});
+  p.change(group_action::restore, "h", 100);
+  CHECK(p.unsettled("h") == ranges{range(105, 120)});
+  CHECK(p.groups.trash().items().empty());
+}
+
+TEST_CASE("a later group starts as if a group that claims nothing had not read", "[history]") {
+  partition_state p;
+  auto passive = plain_policy();
+  passive.claims_nothing = true;
+  p.groups.apply(group_record{group_action::create, "copy", passive, {}}, nullptr);
+  p.ack("copy", {range(0, 50)});
+  p.filter("copy", {range(50, 60)});
+  p.reload();
+  p.change(group_action::create, "g");
+  CHECK(p.unsettled("g") == ranges{range(0, 100)});
+  p.ack("g", {range(0, 80)});
+  p.ack("copy", {range(60, 100)});
+  CHECK(p.groups.needed() == ranges{range(80, 100)});
+  p.change(group_action::remove, "g");
+  p.change(group_action::create, "h");
+  CHECK(p.unsettled("h") == ranges{range(80, 100)});
+}
+
+} // namespace waybill::bench
