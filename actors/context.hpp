@@ -91,7 +91,6 @@ struct node_context {
   std::atomic<bool> pending_near{false};
   /// Free space is below `storage.disk-free-min`: leaders refuse to take new messages.
   std::atomic<bool> disk_full{false};
-  std::atomic<bool> is_disk_short{false}; ///< it is below twice that
   link_outages outages;                   ///< kept by the partition and link supervisors
 
   /// Only rises once the cluster has a topic; kept by the version keeper.

@@ -10,7 +10,8 @@ add_library(waybill_nouns STATIC
   model/compression.cpp model/entry_cache.cpp model/plain_batches.cpp model/text_encoding.cpp
   model/bytes.cpp model/origin.cpp model/encodings.cpp model/transaction_codec.cpp
   model/compaction.cpp model/layout_codec.cpp model/pieces.cpp
-  model/transaction_records_codec.cpp model/kafka_header.cpp model/trash_codec.cpp model/peer_failure.cpp model/common_templates.cpp)
+  model/settings.cpp model/topic_settings.cpp model/topic_settings_change.cpp model/topic_settings_table.cpp
+  model/transaction_records_codec.cpp model/kafka_header.cpp model/trash_codec.cpp model/retention_codec.cpp model/peer_failure.cpp model/common_templates.cpp)
 target_link_libraries(waybill_nouns PUBLIC waybill_options
                       PRIVATE waybill_format xxhash::xxhash zstd::libzstd_shared)
 waybill_units(waybill_nouns HOT templates common_templates HOT all .)
@@ -41,6 +42,6 @@ add_library(waybill_storage STATIC commit.cpp checkpoint_codec.cpp data_director
   store_read.cpp sync_counter.cpp table.cpp tidy.cpp truncate.cpp job_queue.cpp
   segments/frame.cpp segments/machine_disk.cpp segments/segment_files.cpp segments/segment_pool.cpp
   segments/segment_scan.cpp segments/segment_writer.cpp segments/synced_mark.cpp
-  letter_index.cpp letters.cpp room.cpp state_garbage.cpp file_system.cpp)
+  erase.cpp usage.cpp letter_index.cpp letters.cpp room.cpp state_garbage.cpp file_system.cpp)
 target_link_libraries(waybill_storage PUBLIC waybill_nouns PRIVATE leveldb::leveldb)
 waybill_units(waybill_storage HOT all .)

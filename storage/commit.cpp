@@ -65,6 +65,7 @@ result<store_impl::sequences> store_impl::commit(const frame_content& content) {
   active_bytes_ += bytes;
   active_entries_ += content.entries.size();
   const std::lock_guard lock{mutex_};
+  shown_active_room_ = active_room();
   ++counters_.syncs;
   counters_.bytes_written += bytes;
   return places;

@@ -11,6 +11,69 @@
 #include <iterator>
 
 namespace waybill {
+namespace {
+
+/// Time enough for a leader to cut the history, and to write a checkpoint.
+constexpr std::chrono::minutes refusal_lasts{1};
+
+/// The oldest history of the checkpoint, up to so many messages.
+offset_range oldest_history(const checkpoint& of, std::uint64_t messages) {
+  const auto& history = of.state.space.history;
+  offset_range oldest{history.front().first, history.front().first};
+  for (auto each = history.begin(); each != history.end() && messages > 0; ++each) {
+    const auto taken = std::min(messages, each->end.value - each->first.value);
+    oldest.end = message_offset{each->first.value + taken};
+    messages -= taken;
+  }
+  return oldest;
+}
+
+failure no_space_for_history(partition_id partition) {
+  return {ec::disk_full, "the disk has no space for the history of partition " +
+                             name_of(partition) +
+                             ": its replica is filled once the leader has cut that history"};
+}
+
+} // namespace
+
+/// A little history is let through: a busy partition's checkpoint always has some.
+result<void> store_impl::check_history_fits(filling& which, std::span<const entry> entries) {
+  which.excess.reset();
+  if (!is_low(options_.tail_free_min))
+    return {};
+  auto bytes = which.bytes;
+  auto messages = which.messages;
+  for (const auto& e : entries) {
+    bytes += entry_header_bytes + e.body.size();
+    messages += e.message_count;
+  }
+  const auto& up_to = which.plan.up_to();
+  const offset_range all{{}, up_to.state.next_offset};
+  const auto history = count_within(up_to.state.space.history, all);
+  const auto each_bytes = messages == 0 ? 0 : bytes / messages;
+  const auto little = options_.tail_free_min / 8;
+  if (history * each_bytes <= little)
+    return {};
+  // As much as is still to come, and a margin for what is published until the next attempt.
+  const auto to_come = count_within(up_to.needed, {entries.front().first_offset, all.end});
+  const auto excess = std::min(history, to_come + history / 8 + 1);
+  const auto offsets = oldest_history(up_to, excess);
+  which.excess = {.partition = which.index.id,
+                  .offsets = offsets,
+                  .history_bytes = excess * each_bytes,
+                  .history_end = offsets.end};
+  return no_space_for_history(which.index.id);
+}
+
+std::vector<generation_usage::share> store_impl::refused_history() const {
+  std::vector<generation_usage::share> all;
+  const auto time = std::chrono::steady_clock::now();
+  const std::lock_guard lock{mutex_};
+  for (const auto& [id, each] : refused_fillings_)
+    if (time < each.until)
+      all.push_back(each.excess);
+  return all;
+}
 
 result<filling*> store_impl::filling_of(partition_id partition) {
   if (auto fine = usable(); !fine)
@@ -26,6 +89,9 @@ result<void> store_impl::begin_filling(partition_id partition, copy_id copy, che
                                        dropped_books dropped) {
   if (auto fine = usable(); !fine)
     return fine;
+  for (const auto& each : refused_history())
+    if (each.partition == partition && count_within(up_to.state.space.history, each.offsets) > 0)
+      return no_space_for_history(partition);
   auto plan = filling_plan::make(partition, std::move(up_to), std::move(dropped));
   if (!plan)
     return plan.error();
@@ -59,6 +125,7 @@ result<void> store_impl::begin_filling(partition_id partition, copy_id copy, che
     let_go_of(half->second.index);
     fillings_.erase(half);
   }
+  refused_fillings_.erase(partition);
   fillings_.emplace(partition, std::move(begun));
   return {};
 }
@@ -71,15 +138,23 @@ result<void> store_impl::fill(partition_id partition, std::span<const entry> ent
   if (!end)
     return end.error();
   auto& plan = (*found)->plan;
-  const bool keeps_history = !is_low(options_.history_free_min + options_.history_bytes);
-  const auto is_kept = [&](const entry& e) { return keeps_history || plan.needs(e); };
+  const bool keeps_tail = !is_low(options_.tail_free_min + options_.tail_bytes);
+  const auto is_kept = [&](const entry& e) {
+    return plan.needs(e) || (keeps_tail && !has_any_of(e, plan.up_to().state.space.erased));
+  };
   std::vector<entry> kept;
   std::ranges::copy_if(entries, std::back_inserter(kept), is_kept);
   if (!kept.empty()) {
+    if (auto fits = check_history_fits(**found, kept); !fits)
+      return fits;
     if (auto room = prepare_commit(kept); !room)
       return room;
     if (auto written = append(kept); !written)
       return written;
+  }
+  for (const auto& e : kept) {
+    (*found)->bytes += entry_header_bytes + e.body.size();
+    (*found)->messages += e.message_count;
   }
   for (const auto& e : entries)
     if (!is_kept(e))
@@ -93,7 +168,9 @@ result<void> store_impl::fill_letters(partition_id partition,
   const auto found = filling_of(partition);
   if (!found)
     return found.error();
-  auto& [plan, record, index] = **found;
+  auto& plan = (*found)->plan;
+  const auto& record = (*found)->record;
+  auto& index = (*found)->index;
   state_batch batch;
   std::vector<stored_letter> stored;
   for (const auto& change : letters) {
@@ -127,7 +204,9 @@ result<void> store_impl::finish_filling(partition_id partition) {
   const auto found = filling_of(partition);
   if (!found)
     return found.error();
-  auto& [plan, record, index] = **found;
+  auto& plan = (*found)->plan;
+  const auto& record = (*found)->record;
+  auto& index = (*found)->index;
   const auto end = plan.end();
   if (!end)
     return end.error();
@@ -159,6 +238,8 @@ result<void> store_impl::abandon_filling(partition_id partition) {
   if (auto written = record_end(partition, (*found)->record.copy); !written)
     return written;
   std::lock_guard lock{mutex_};
+  if (const auto& excess = (*found)->excess)
+    refused_fillings_[partition] = {*excess, std::chrono::steady_clock::now() + refusal_lasts};
   let_go_of((*found)->index);
   fillings_.erase(partition);
   return {};

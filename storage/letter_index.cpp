@@ -77,12 +77,13 @@ std::vector<stored_letter> letter_index::obsolete_at(const partition_snapshot& n
 void letter_index::checkpointed(const partition_snapshot& written) {
   trash_.clear();
   for (const auto& item : written.trash.items) {
-    auto& entry = trash_.emplace_back(entry_of(item));
-    if (const auto letters = groups_.find(entry.group); letters != groups_.end())
+    auto& usage = trash_.emplace_back(trash_usage{.item = entry_of(item)});
+    if (const auto letters = groups_.find(usage.item.group); letters != groups_.end())
       for (const auto& range : item.dead_letters)
         for (auto at = letters->second.lower_bound(range.first);
              at != letters->second.end() && at->first < range.end; ++at)
-          entry.bytes += at->second.bytes;
+          usage.letter_bytes += at->second.bytes;
+    usage.item.bytes += usage.letter_bytes;
   }
   if (!differs_)
     return;

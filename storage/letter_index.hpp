@@ -49,7 +49,7 @@ public:
                                                     std::size_t most) const;
   [[nodiscard]] bool empty() const { return groups_.empty(); }
   /// The items of the written checkpoint. Their bytes include those of their dead letters.
-  [[nodiscard]] const std::vector<trash_entry>& trash() const { return trash_; }
+  [[nodiscard]] const std::vector<trash_usage>& trash() const { return trash_; }
 
 private:
   struct status {
@@ -59,7 +59,7 @@ private:
     bool is_hidden = false;
   };
   std::map<std::string, std::map<message_offset, status>> groups_; ///< none is empty
-  std::vector<trash_entry> trash_;
+  std::vector<trash_usage> trash_;                                 ///< without the partition
   bool differs_ = false; ///< some letter may be hidden, or not checkpointed
 };
 

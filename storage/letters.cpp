@@ -197,7 +197,7 @@ std::vector<trash_usage> store_impl::trash() const {
   const std::lock_guard lock{mutex_};
   for (const auto& [id, index] : partitions_)
     for (const auto& each : index.letters.trash())
-      all.push_back({id, each});
+      all.push_back({id, each.item, each.letter_bytes});
   return all;
 }
 

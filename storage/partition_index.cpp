@@ -2,6 +2,7 @@
 #include "storage/partition_index.hpp"
 
 #include "storage/model/assert.hpp"
+#include "storage/model/pieces.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -144,8 +145,41 @@ bool partition_index::has_newer_copy(log_index index, std::uint64_t generation,
 void partition_index::take_needs(const checkpoint& newest) {
   checkpointed = newest.state.at;
   needed = newest.needed;
-  pieces = newest.state.compaction.pieces;
+  space = newest.state.space;
+  checkpointed_end = newest.state.next_offset;
   needed_pieces = piece_entries{newest.state.compaction};
+  for (const auto& each : pieces)
+    if (needed_pieces.count_in({each.entry, each.entry}) == 0)
+      former_pieces.emplace(each.entry, each.offsets);
+  std::erase_if(former_pieces,
+                [this](const auto& each) { return dropped_at(each.first) != nullptr; });
+  pieces = newest.state.compaction.pieces;
+}
+
+bool partition_index::has_erased(const index_range& entries, const offset_range& offsets) const {
+  return count_within(space.erased, offsets) > 0 ||
+         std::any_of(
+             former_pieces.lower_bound(entries.first), former_pieces.upper_bound(entries.last),
+             [this](const auto& each) { return count_within(space.erased, each.second) > 0; });
+}
+
+bool partition_index::is_erased(const table_entry& e) const {
+  return has_erased({e.index, e.index}, {e.first_offset, end_offset(e)}) && is_dead(e);
+}
+
+std::uint64_t count_within(std::span<const offset_range> ranges, const offset_range& within) {
+  std::uint64_t count = 0;
+  auto range = std::ranges::upper_bound(ranges, within.first, {}, &offset_range::end);
+  for (; range != ranges.end() && range->first < within.end; ++range)
+    count += std::min(range->end, within.end).value - std::max(range->first, within.first).value;
+  return count;
+}
+
+bool has_any_of(const entry& e, std::span<const offset_range> ranges) {
+  if (e.kind != entry_kind::piece || ranges.empty())
+    return count_within(ranges, offsets_of(e)) > 0;
+  const auto header = decode_piece_header(e.body.view());
+  return header && count_within(ranges, header->summary.offsets) > 0;
 }
 
 bool partition_index::is_needed(const index_range& entries, const offset_range& offsets) const {

@@ -37,7 +37,11 @@ struct partition_index {
   std::optional<log_position> checkpointed;
   std::vector<offset_range> needed;  ///< as the checkpoint says
   std::vector<piece_summary> pieces; ///< likewise
+  space_snapshot space;              ///< likewise
+  message_offset checkpointed_end;   ///< likewise: its next offset
   piece_entries needed_pieces;
+  /// What the pieces of earlier checkpoints carry, until they are dropped. A start forgets them.
+  std::map<log_index, offset_range> former_pieces;
   dropped_books dropped;
   std::map<std::uint64_t, sealed_part> sealed; ///< by generation
   active_table active;
@@ -60,8 +64,17 @@ struct partition_index {
   /// piece.
   [[nodiscard]] bool is_dead(const table_entry& e) const;
   [[nodiscard]] bool is_needed(const index_range& entries, const offset_range& offsets) const;
+  [[nodiscard]] bool has_erased(const index_range& entries, const offset_range& offsets) const;
+  /// Whether it is dead, and has erased messages.
+  [[nodiscard]] bool is_erased(const table_entry& e) const;
   [[nodiscard]] const dropped_range* dropped_at(log_index index) const;
 };
+
+/// The offsets of `within` that lie in these ascending ranges.
+[[nodiscard]] std::uint64_t count_within(std::span<const offset_range> ranges,
+                                         const offset_range& within);
+/// Whether the entry has, or as a piece stands for, messages of these ascending ranges.
+[[nodiscard]] bool has_any_of(const entry& e, std::span<const offset_range> ranges);
 
 /// Adds a range where it belongs and merges it with its neighbours.
 /// @pre it overlaps no other

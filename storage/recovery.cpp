@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstring>
 #include <limits>
+#include <set>
 
 namespace waybill {
 namespace {
@@ -67,7 +68,21 @@ result<void> recovery::run() {
     return done;
   if (auto done = begin_writing(); !done)
     return done;
+  store_.shown_active_room_ = store_.active_room();
+  flag_ended();
   return end_fillings();
+}
+
+/// A table of contents leaves out the replicas that ended while its generation was active.
+void recovery::flag_ended() {
+  std::set<std::uint64_t> ends;
+  for (const auto& [id, end] : state_.ended)
+    ends.insert(end);
+  for (auto& [number, generation] : store_.sealed_)
+    if (ends.upper_bound(generation.first_sequence) != ends.upper_bound(generation.end_sequence))
+      generation.has_ended = true;
+  store_.active_has_ended_ =
+      !state_.fillings.empty() || ends.upper_bound(store_.active_first_sequence_) != ends.end();
 }
 
 result<void> recovery::open_state() {
@@ -318,8 +333,10 @@ result<void> recovery::load_sealed(const generation_ptr& where, const generation
       sealed.bytes += each.bytes;
     // A generation holds entries of only one copy of a partition. An ended copy's entries leave the
     // index with the copy.
-    if (pages.empty() || pages.back().last_sequence < first_sequence_of(id))
+    if (pages.empty() || pages.back().last_sequence < first_sequence_of(id)) {
+      sealed.has_ended = true;
       continue;
+    }
     auto& index = partition_of(id);
     for (const auto& summary : pages) {
       const auto entries = where->read_page(summary);

@@ -44,6 +44,7 @@ private:
   [[nodiscard]] result<void> load_sealed(const generation_ptr& where,
                                          const generation_record& record, table_of_contents table);
   [[nodiscard]] result<void> end_fillings();
+  void flag_ended();
   [[nodiscard]] result<void> finish_partitions();
   [[nodiscard]] result<void> finish_partition(partition_index& index);
 

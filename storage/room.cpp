@@ -15,7 +15,9 @@ namespace {
 constexpr std::size_t control_entry_bytes_max = 4u << 20;
 
 bool has_payload(const entry& e) {
-  if (e.message_count > 0 || e.kind == entry_kind::piece || e.body.size() > control_entry_bytes_max)
+  if (e.kind == entry_kind::piece)
+    return false;
+  if (e.message_count > 0 || e.body.size() > control_entry_bytes_max)
     return true;
   if (e.kind != entry_kind::delivery)
     return false;
@@ -64,6 +66,9 @@ std::uint64_t store_impl::reserved_from(write_class writes) const {
     return reserved_bytes();
   const auto control =
       levels_.disk() ? options_.write_buffer_bytes / 2 + (6u << 20) : reserved_bytes();
+  if (writes ==
+      write_class::piece) // the other half serves to rewrite what lies among the originals
+    return (reserved_bytes() + control) / 2;
   return writes == write_class::control ? control : control / 2;
 }
 
@@ -93,7 +98,9 @@ result<void> store_impl::check_room(std::uint64_t bytes, std::span<const entry> 
   auto room = check_room(bytes, write_class::payload);
   if (room || std::ranges::any_of(entries, has_payload))
     return room;
-  return check_room(bytes, write_class::control);
+  const bool has_piece =
+      std::ranges::find(entries, entry_kind::piece, &entry::kind) != entries.end();
+  return check_room(bytes, has_piece ? write_class::piece : write_class::control);
 }
 
 /// No disk takes the margin within that time. If another program reserves it all at once, the
@@ -115,14 +122,11 @@ bool store_impl::has_ample_room(std::uint64_t bytes) {
 /// minimum.
 disk_pressure store_impl::measure_pressure() const {
   const auto near_reserve = reserved_bytes() / 2 * 3;
-  const auto minimum = pressure_ == disk_pressure::full ? options_.history_free_min / 4 * 3
-                                                        : options_.history_free_min / 3 * 2;
+  const auto minimum = pressure_ == disk_pressure::full ? options_.tail_free_min / 4 * 3
+                                                        : options_.tail_free_min / 3 * 2;
   if (is_low(std::max(minimum, near_reserve)))
     return disk_pressure::full;
-  // The trash gives way above the history's level, and must outlast what nobody can restore.
-  const bool is_short =
-      is_low(2 * options_.history_free_min) && (is_low(options_.history_free_min) || has_trash_);
-  return is_short ? disk_pressure::low : disk_pressure::none;
+  return is_low(options_.tail_free_min) ? disk_pressure::low : disk_pressure::none;
 }
 
 } // namespace waybill

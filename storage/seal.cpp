@@ -5,6 +5,7 @@
 #include "storage/model/assert.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace waybill {
 
@@ -83,6 +84,7 @@ void store_impl::retire_active(table_of_contents table, generation_ptr next) {
   sealed.first_sequence = active_first_sequence_;
   sealed.end_sequence = next_sequence_;
   sealed.bytes = active_bytes_;
+  sealed.has_ended = std::exchange(active_has_ended_, false);
   for (auto& [id, pages] : table.partitions) {
     auto& index = index_of(id);
     index.active = {};
@@ -100,7 +102,7 @@ generation_record store_impl::begun_record(const generation& next) const {
 void store_impl::make_active(generation_ptr next) {
   active_first_sequence_ = next_sequence_ = begun_record(*next).first_sequence;
   active_ = std::move(next);
-  active_bytes_ = 0;
+  active_bytes_ = shown_active_room_ = 0;
   active_entries_ = 0;
 }
 

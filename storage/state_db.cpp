@@ -350,6 +350,11 @@ void state_db::discard_pending(const copy_name& ended) {
 
 // ---- Compaction ---------------------------------------------------------------------------------
 
+void state_db::hurry_compaction() {
+  const std::lock_guard lock{write_mutex_};
+  garbage_.hurry();
+}
+
 void state_db::compact(disk_pressure pressure, std::uint64_t free_bytes) {
   if (compactions_ > 0)
     return;

@@ -142,6 +142,8 @@ public:
   /// Starts to free the room of deleted letters on a thread of its own, if that is worth it and
   /// `free_bytes` suffice. @pre no snapshot exists: it would keep their values
   void compact(disk_pressure pressure, std::uint64_t free_bytes);
+  /// Has the next `compact` take all deleted letters.
+  void hurry_compaction();
 
   [[nodiscard]] state_snapshot snapshot() const;
   [[nodiscard]] result<std::optional<checkpoint>> read_checkpoint(partition_id partition) const;

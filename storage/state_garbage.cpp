@@ -20,6 +20,7 @@ constexpr std::uint64_t rewrite_factor_max = 4;
 /// LevelDB merges one file with about ten of the next level.
 constexpr std::uint64_t compaction_bytes_max = 32u << 20;
 constexpr std::uint64_t memtable_bytes = 4u << 20;
+constexpr std::size_t first_deleted_max = 4'096;
 constexpr const char* beyond_all_keys = "\xff";
 
 } // namespace
@@ -35,10 +36,19 @@ void state_garbage::stored(const std::string& key, std::uint64_t bytes) {
   live_bytes_ += bytes;
   samples_.erase(key);
   due_.erase(key);
+  first_deleted_.erase(key);
 }
 
 void state_garbage::deleted(const std::string& key, std::uint64_t bytes) {
   live_bytes_ -= std::min(live_bytes_, bytes);
+  static const auto replica_bytes = state_key::of_letters({}, {}).size();
+  auto& [first, last] = deleted_[key.substr(0, replica_bytes)];
+  if (first.empty() || key < first)
+    first = key;
+  if (key > last)
+    last = key;
+  if (first_deleted_.size() < first_deleted_max)
+    first_deleted_.insert(key);
   unsampled_bytes_ += bytes;
   if (unsampled_bytes_ < sample_bytes)
     return;
@@ -56,7 +66,7 @@ std::vector<key_range> state_garbage::take_inherited(disk_pressure pressure, con
   const auto least = pressure == disk_pressure::full
                          ? memtable_bytes
                          : found_bytes_ + found_bytes_ / rewrite_factor_max + garbage_bytes_min;
-  if (*bytes_at_start_ < least)
+  if (*bytes_at_start_ < least && !is_hurried_)
     return ranges;
   borders_.emplace_back(beyond_all_keys);
   for (std::size_t i = 1; i < borders_.size(); ++i)
@@ -65,8 +75,18 @@ std::vector<key_range> state_garbage::take_inherited(disk_pressure pressure, con
   return ranges;
 }
 
+void state_garbage::take_all(std::vector<key_range>& ranges) {
+  for (auto& [replica, range] : std::exchange(deleted_, {}))
+    ranges.push_back(std::move(range));
+  for (const auto& [key, bytes] : std::exchange(samples_, {}))
+    due_.insert(key);
+  due_.merge(std::exchange(first_deleted_, {}));
+}
+
 std::vector<key_range> state_garbage::take_due(disk_pressure pressure, const size_of& size) {
   auto ranges = take_inherited(pressure, size);
+  if (std::exchange(is_hurried_, false))
+    take_all(ranges);
   std::uint64_t total = 0;
   for (const auto& [key, bytes] : samples_)
     total += bytes;

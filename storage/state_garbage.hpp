@@ -21,7 +21,7 @@ struct key_range {
 /// How short room is on the disk.
 enum class disk_pressure : std::uint8_t {
   none,
-  low, ///< history and spares go
+  low, ///< the dead tail and spares go
   full ///< publishing is refused: much is rewritten to free little
 };
 
@@ -36,6 +36,8 @@ public:
   void stored(const std::string& key, std::uint64_t bytes);
   void deleted(const std::string& key, std::uint64_t bytes);
 
+  /// Makes all that was deleted so far due, however little it is.
+  void hurry() { is_hurried_ = true; }
   /// The ranges that are worth a compaction now; each is returned once.
   [[nodiscard]] std::vector<key_range> take_due(disk_pressure pressure, const size_of& size);
   /// Deleted keys of a range that `take_due` has returned, and that were not written since.
@@ -45,6 +47,7 @@ public:
 
 private:
   [[nodiscard]] std::vector<key_range> take_inherited(disk_pressure pressure, const size_of& size);
+  void take_all(std::vector<key_range>& ranges);
 
   std::uint64_t live_bytes_ = 0;
   /// Divide the keys that the start found. Empty: what earlier processes deleted is compacted.
@@ -55,6 +58,10 @@ private:
       samples_;               ///< some deleted keys, and the bytes they represent
   std::set<std::string> due_; ///< samples that wait for their compaction
   std::uint64_t unsampled_bytes_ = 0;
+  // Since `hurry` last took effect:
+  std::map<std::string, key_range> deleted_; ///< by replica: all its deleted keys lie in the range
+  std::set<std::string> first_deleted_;      ///< the first few keys, which samples would miss
+  bool is_hurried_ = false;
 };
 
 } // namespace waybill

@@ -206,10 +206,24 @@ void store_impl::let_go_of(partition_index& ended) {
   for (const auto& [number, part] : ended.sealed) {
     auto& generation = sealed_.at(number);
     generation.partitions.erase(ended.id);
-    generation.check = true;
+    generation.check = generation.has_ended = true;
   }
+  active_has_ended_ = active_has_ended_ || ended.active.size() > 0;
+  spares_may_have_erased_ = true;
   letters_of_ended_.emplace(copy_name{ended.id, ended.copy}, std::move(ended.letters));
   is_active_judged_ = false;
+}
+
+void store_impl::flag_changed(const partition_index& index, const checkpoint& next) {
+  const piece_entries pieces{next.state.compaction};
+  for (const auto& [number, part] : index.sealed) {
+    const index_range entries{part.pages.front().entries.first, part.pages.back().entries.last};
+    const offset_range offsets{part.pages.front().offsets.first, part.pages.back().offsets.end};
+    if (!index.checkpointed || entries.last > index.checkpointed->index ||
+        count_within(index.needed, offsets) != count_within(next.needed, offsets) ||
+        index.needed_pieces.count_in(entries) != pieces.count_in(entries))
+      sealed_.at(number).check = true;
+  }
 }
 
 result<void>
@@ -241,9 +255,10 @@ store_impl::write_checkpoints(std::span<const std::pair<partition_id, checkpoint
   for (const auto& [id, value] : checkpoints) {
     auto& index = partitions_.at(id);
     index.letters.checkpointed(value.state);
+    flag_changed(index, value);
+    spares_may_have_erased_ =
+        spares_may_have_erased_ || index.space.erased != value.state.space.erased;
     index.take_needs(value);
-    for (const auto& [number, part] : index.sealed)
-      sealed_.at(number).check = true;
   }
   return {};
 }

@@ -14,6 +14,8 @@
 #include "storage/model/records.hpp"
 #include "storage/model/types.hpp"
 
+#include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -33,6 +35,9 @@ class Env;
 
 namespace waybill {
 
+/// The dead tail takes no more, however much `storage.history-bytes` allows.
+inline constexpr std::uint64_t dead_tail_bytes_max = 1U << 30U;
+
 /// Sizes that the store needs; from `storage_limits` of the page of limits (config/limits.hpp).
 struct store_options {
   std::filesystem::path directory;
@@ -44,10 +49,10 @@ struct store_options {
   std::uint64_t tables_bytes_max = 64u << 20;
   std::uint64_t empty_below_percent = 10;
   /// This many bytes at the journal's end stay even when dead: they tell what happened to messages.
-  /// They may go while less than `history_free_min` is free on the disk. Below two thirds of that,
+  /// They may go while less than `tail_free_min` is free on the disk. Below two thirds of that,
   /// generations that are mostly alive are emptied too.
-  std::uint64_t history_bytes = 0;
-  std::uint64_t history_free_min = 0;
+  std::uint64_t tail_bytes = 0;
+  std::uint64_t tail_free_min = 0;
   /// Null: the machine's files. Tests put the fault Env here. An Env cannot write amid a file, so
   /// one that is no `journal_disk` as well keeps the directory at format version 1.
   leveldb::Env* env = nullptr;
@@ -148,10 +153,31 @@ struct recovered_partition {
   std::optional<failure> damage;
 };
 
-/// Holds destruction back while a reader walks through the log.
+/// Holds all destruction back, during a short read.
 class store_pin {
 public:
   virtual ~store_pin() = default;
+};
+
+/// Keeps entries of one log from being dropped during a long read. Any thread.
+class log_pin {
+public:
+  /// Lets go of all other entries. @pre the pin holds these
+  void narrow_to(const index_range& entries) {
+    first_ = entries.first.value;
+    last_ = entries.last.value;
+  }
+  [[nodiscard]] bool holds_any_of(const index_range& entries) const {
+    return !is_revoked_ && std::max(first_.load(), entries.first.value) <=
+                               std::min(last_.load(), entries.last.value);
+  }
+  /// Ask after each read: if so, what was read may lack entries.
+  [[nodiscard]] bool is_revoked() const { return is_revoked_; }
+  void revoke() { is_revoked_ = true; }
+
+private:
+  std::atomic<std::uint64_t> first_ = 0, last_ = UINT64_MAX;
+  std::atomic<bool> is_revoked_ = false;
 };
 
 /// Sums for metrics, benchmarks and alarms.
@@ -215,6 +241,9 @@ public:
   /// room is short it seals the active generation for that. Destructions and the compaction of the
   /// small store run on the store's own threads. @returns whether more work remains
   [[nodiscard]] virtual result<bool> tidy() = 0;
+  /// Has the next steps of `tidy` remove the bytes of what is deleted by now: dead entries with
+  /// erased messages, entries of ended replicas, and deleted dead letters.
+  virtual void begin_erasing() {}
 
   // A copy is filled from a leader's checkpoint when the leader has dropped earlier entries. Until
   // `finish_filling` the copy is invisible: all other calls answer `unknown_partition`, and a crash
@@ -228,7 +257,8 @@ public:
   [[nodiscard]] virtual result<void> begin_filling(partition_id partition, copy_id copy,
                                                    checkpoint up_to, dropped_books dropped) = 0;
   /// Writes the next live entries up to the checkpoint: consecutive, except for dropped ranges.
-  /// Synced like `write`. A disk without room for history drops the dead ones at once.
+  /// Synced like `write`. Dead entries with erased messages are dropped at once, and all dead ones
+  /// if the disk has no room for a tail. History does not take the disk below `tail_free_min`.
   /// @errors `damaged`: an entry is missing, or not of this chain; `disk_full`;
   /// `unknown_partition`: the partition is not being filled
   [[nodiscard]] virtual result<void> fill(partition_id partition,
@@ -286,6 +316,12 @@ public:
   [[nodiscard]] virtual result<std::optional<checkpoint>>
   newest_checkpoint(partition_id partition) const = 0;
   [[nodiscard]] virtual result<dropped_books> dropped(partition_id partition) const = 0;
+  /// The erased messages of the newest checkpoint.
+  [[nodiscard]] virtual std::vector<offset_range> erased(partition_id /*partition*/) const {
+    return {};
+  }
+  /// Whether the entry is dead by the newest checkpoint, and has erased messages.
+  [[nodiscard]] virtual bool is_erased(const entry& /*which*/) const { return false; }
   /// Those of the newest checkpoint. They stay readable under a pin that was taken before.
   [[nodiscard]] virtual std::vector<piece_summary> pieces(partition_id /*partition*/) const {
     return {};
@@ -303,8 +339,13 @@ public:
   }
   /// The trash of all replicas, as of their newest checkpoints.
   [[nodiscard]] virtual std::vector<trash_usage> trash() const { return {}; }
-  /// While the node has a trash, history gives way earlier. Any thread may call it.
-  virtual void note_trash(trash_state /*now*/) {}
+  /// The journal's generations, oldest first; the last one is active. Replicas that are being
+  /// filled count with all that their checkpoints need. It takes time in proportion to the journal.
+  /// Spares and files that are being removed come first, as a generation without shares.
+  [[nodiscard]] virtual std::vector<generation_usage> usage() const { return {}; }
+  /// History that fillings were given up for within the last minute. These replicas cannot be
+  /// filled until their leaders cut it up to `history_end`, however much is free now.
+  [[nodiscard]] virtual std::vector<generation_usage::share> refused_history() const { return {}; }
   /// A written checkpoint's dead letters, as another copy's `fill_letters` takes them. Starts at
   /// number `from` (the first is 0). Returns about `bytes_max` of bodies, and at least one letter
   /// if any is left. A letter whose body is not here is `removed`. Under a pin that was taken
@@ -330,6 +371,11 @@ public:
   records(const std::string& prefix) const = 0;
   /// While the pin lives, no generation is destroyed or emptied, so `read` and `dropped` agree.
   [[nodiscard]] virtual std::unique_ptr<store_pin> pin() const = 0;
+  /// Holds the whole log at first. The store revokes the pin if the disk is short of what it holds.
+  /// The dead letters of the partition's checkpoints stay readable while it lives, even then.
+  [[nodiscard]] virtual std::shared_ptr<log_pin> pin_log(partition_id /*partition*/) const {
+    return std::make_shared<log_pin>();
+  }
   [[nodiscard]] virtual store_statistics statistics() const = 0;
   /// `statistics` without `table_bytes`, which takes a walk over all partitions.
   [[nodiscard]] virtual store_statistics counters() const { return statistics(); }

@@ -1,7 +1,8 @@
 // The store behind `storage/store.hpp`: generations, the index over them, the small store, and the
 // one writer that changes them. store.cpp writes, commit.cpp commits entries, store_read.cpp reads,
-// seal.cpp seals, truncate.cpp truncates, tidy.cpp drops, filling.cpp fills copies from a leader's
-// checkpoint, recovery.cpp opens. Source: docs/internals/storage.md.
+// seal.cpp seals, truncate.cpp truncates, tidy.cpp drops, erase.cpp finds deleted bytes, usage.cpp
+// tells what takes space, filling.cpp fills copies from a leader's checkpoint, recovery.cpp opens.
+// Source: docs/internals/storage.md.
 #pragma once
 
 #include "storage/data_directory.hpp"
@@ -37,15 +38,19 @@ struct sealed_generation {
   bool check = true; ///< something has changed since the generation was last found alive
   /// Messages that groups needed at that check. The generation stays alive until they need fewer.
   std::uint64_t needed_when_kept = 0;
-  std::uint64_t live_when_kept = 0; ///< at least so many bytes were alive at that check
-  bool is_emptying = false;         ///< some of its live entries were written again
-  /// What emptying would free, and what history counts: padding included.
+  std::uint64_t live_when_kept = 0;      ///< at least so many bytes were alive at that check
+  bool is_emptying = false;              ///< some of its live entries were written again
+  std::set<std::uint32_t> emptied_pages; ///< by number: all their live entries were
+  bool has_ended = false;                ///< it may have entries of a replica that has ended
+  bool must_go = false; ///< it has deleted bytes, so it is emptied however much of it lives
+  /// What emptying would free, and what the tail counts: padding included.
   [[nodiscard]] std::uint64_t room() const;
 };
 
 /// The closer a write is to giving room back, the more of the disk it may take.
 enum class write_class : std::uint8_t {
   payload, ///< messages and dead letters
+  piece,   ///< of a compaction, whose originals are dead after the next checkpoint
   control, ///< all other entries, and live ones that are written again
   state    ///< promises, records, checkpoints, tables of contents
 };
@@ -61,6 +66,15 @@ struct filling {
   filling_plan plan;
   copy_record record;
   partition_index index; ///< only the entries' places; the rest follows when the copy is whole
+  std::uint64_t bytes = 0, messages = 0; ///< of the entries written so far
+  /// What must be cut for the rest to fit, while the disk has no space for it.
+  std::optional<generation_usage::share> excess{};
+};
+
+/// History that a filling was given up for.
+struct refused_filling {
+  generation_usage::share excess;
+  std::chrono::steady_clock::time_point until;
 };
 
 class store_impl final : public store {
@@ -83,6 +97,7 @@ public:
   result<std::string> append_lost(const std::string& name, std::string_view lines) override;
   void remove_lost(const std::string& name) override;
   result<bool> tidy() override;
+  void begin_erasing() override;
   result<void> begin_filling(partition_id partition, copy_id copy, checkpoint up_to,
                              dropped_books dropped) override;
   result<void> fill(partition_id partition, std::span<const entry> entries) override;
@@ -114,7 +129,10 @@ public:
                                                    std::span<const message_offset> offsets,
                                                    std::size_t bytes_max) const override;
   std::vector<trash_usage> trash() const override;
-  void note_trash(trash_state now) override { has_trash_ = now == trash_state::in_use; }
+  std::vector<generation_usage> usage() const override;
+  std::vector<generation_usage::share> refused_history() const override;
+  std::vector<offset_range> erased(partition_id partition) const override;
+  bool is_erased(const entry& which) const override;
   result<std::vector<letter_change>> checkpoint_letters(partition_id partition,
                                                         const checkpoint& of, std::size_t from,
                                                         std::size_t bytes_max) const override;
@@ -125,6 +143,7 @@ public:
   result<std::vector<std::pair<std::string, std::string>>>
   records(const std::string& prefix) const override;
   std::unique_ptr<store_pin> pin() const override;
+  std::shared_ptr<log_pin> pin_log(partition_id partition) const override;
   store_statistics statistics() const override;
   store_statistics counters() const override;
   int format_version() const override { return directory_->version(); }
@@ -143,6 +162,7 @@ private:
   struct pins {
     std::mutex mutex; ///< held during a step of tidying
     std::size_t count = 0;
+    std::multimap<partition_id, std::weak_ptr<log_pin>> of_logs;
   };
   class pin_holder;
   /// One piece of a partition's log, found under the lock and then read without it.
@@ -162,6 +182,7 @@ private:
     std::uint64_t needed = 0; ///< messages that groups need
     std::uint64_t live_bytes = 0;
     std::vector<std::pair<partition_id, table_entry>> live; ///< at most one step's worth
+    std::vector<std::uint32_t> emptied_pages;
   };
 
   // ---- store.cpp: the writer's common parts
@@ -191,6 +212,25 @@ private:
   /// @errors `unknown_partition`: the partition is not being filled; the failure that ended the
   /// store
   [[nodiscard]] result<filling*> filling_of(partition_id partition);
+
+  /// Flags the generations in which `next` needs less than the checkpoint before it.
+  void flag_changed(const partition_index& index, const checkpoint& next);
+
+  // ---- filling.cpp
+  /// @errors `disk_full`: the filling's history would take space that publishing needs
+  [[nodiscard]] result<void> check_history_fits(filling& which, std::span<const entry> entries);
+
+  // ---- usage.cpp
+  [[nodiscard]] std::optional<generation_usage> usage_of_sealed(std::uint64_t& from) const;
+  [[nodiscard]] generation_usage usage_of_active() const;
+
+  // ---- erase.cpp
+  /// Looks at the next generations for deleted bytes. @returns whether any was left to look at
+  [[nodiscard]] result<bool> find_erased();
+  [[nodiscard]] bool has_erased_in_active() const;
+  /// By the summaries of its pages alone.
+  [[nodiscard]] bool may_have_erased(const sealed_generation& generation) const;
+  [[nodiscard]] result<bool> has_erased(const sealed_generation& generation) const;
 
   // ---- room.cpp
   /// The free bytes that such writes must leave.
@@ -271,7 +311,13 @@ private:
 
   // ---- tidy.cpp
   void compact_state();
-  [[nodiscard]] result<bool> tidy_generations();
+  /// What a round of tidying does with the generations that logs' pins hold.
+  enum class pinned : std::uint8_t { stay, go };
+  /// @returns nothing: there was no work; else whether the next step may follow at once
+  [[nodiscard]] result<std::optional<bool>> tidy_generations(pinned those);
+  /// @pre `pins_->mutex` is held
+  [[nodiscard]] std::vector<std::shared_ptr<log_pin>>
+  pins_on(const sealed_generation& generation) const;
   [[nodiscard]] std::uint64_t rewrite_limit(std::uint64_t generation_bytes) const;
   /// @returns whether the active generation was sealed
   [[nodiscard]] result<bool> seal_if_dead();
@@ -291,7 +337,7 @@ private:
 
   /// @returns whether room is about to become free
   [[nodiscard]] result<bool> tidy_segments();
-  [[nodiscard]] std::uint64_t first_of_history() const;
+  [[nodiscard]] std::uint64_t first_of_tail() const;
 
   // ---- store_read.cpp
   template <class F>
@@ -336,6 +382,8 @@ private:
   generation_ptr active_;
   /// The small store before a later checkpoint deleted letters of these; kept while there are pins.
   std::map<checkpoint_name, state_snapshot> replaced_checkpoints_;
+  std::map<partition_id, refused_filling> refused_fillings_;
+  std::uint64_t shown_active_room_ = 0; ///< `active_room`, for other threads
   store_statistics counters_;
   std::vector<std::string> worker_said_; ///< for the log, which only the writer calls
 
@@ -348,11 +396,15 @@ private:
   std::uint64_t active_entries_ = 0;
   std::map<copy_name, letter_index> letters_of_ended_;  ///< that may still be on the disk
   std::chrono::steady_clock::time_point ample_until_{}; ///< of `has_ample_room`
-  std::atomic<bool> has_trash_ = false;
+  bool active_has_ended_ = false;                       ///< as `sealed_generation::has_ended`
+  bool spares_may_have_erased_ = false;
+  std::optional<std::uint64_t> erasing_from_; ///< the next generation that `find_erased` looks at
   disk_pressure pressure_ = disk_pressure::none; ///< at the last step of tidying
   bool is_active_judged_ = false; ///< nothing in the active generation has died since
   std::future<result<generation_ptr>> next_;
   std::optional<failure> poisoned_;
+
+  std::atomic<std::uint64_t> removing_bytes_ = 0; ///< of the generations that `remover_` has
 
   // Last, so that their threads end before the members they use. A destruction waits for readers
   // and for the disk, so the next generation must not wait behind it.

@@ -56,6 +56,13 @@ private:
 
 std::unique_ptr<store_pin> store_impl::pin() const { return std::make_unique<pin_holder>(pins_); }
 
+std::shared_ptr<log_pin> store_impl::pin_log(partition_id partition) const {
+  auto made = std::make_shared<log_pin>();
+  const std::lock_guard lock{pins_->mutex};
+  pins_->of_logs.emplace(partition, made);
+  return made;
+}
+
 template <class F>
 auto store_impl::look(partition_id partition, F find) const
     -> result<decltype(find(std::declval<const partition_index&>(), std::declval<page_view&>()))> {

@@ -19,15 +19,6 @@ constexpr std::size_t step_entries_max = 4'096;
 /// A full disk is worth a rewrite or an early seal only for so many dead bytes.
 constexpr std::uint64_t gain_bytes_min = 1u << 20;
 
-/// Messages of [first, end) that some group needs.
-std::uint64_t count_needed(const partition_index& index, const offset_range& offsets) {
-  std::uint64_t count = 0;
-  auto range = std::ranges::upper_bound(index.needed, offsets.first, {}, &offset_range::end);
-  for (; range != index.needed.end() && range->first < offsets.end; ++range)
-    count += std::min(range->end, offsets.end).value - std::max(range->first, offsets.first).value;
-  return count;
-}
-
 bool overlaps_dropped(const dropped_books& books, const index_range& entries) {
   const auto range = std::ranges::lower_bound(
       books.ranges, entries.first, {}, [](const dropped_range& r) { return r.entries.last; });
@@ -74,52 +65,86 @@ result<bool> store_impl::tidy() {
   const auto pressure = *frees_room ? disk_pressure::none : measure_pressure();
   if (std::exchange(pressure_, pressure) < pressure)
     is_active_judged_ = false;
+  std::erase_if(pins_->of_logs, [](const auto& each) { return each.second.expired(); });
   compact_state();
-  return tidy_generations();
+  auto more = tidy_generations(pinned::stay);
+  if (more && !*more && pressure_ != disk_pressure::none && !pins_->of_logs.empty())
+    more = tidy_generations(pinned::go);
+  if (!more)
+    return more.error();
+  if (*more)
+    return **more;
+  if (auto found = find_erased(); !found || *found)
+    return found;
+  return pressure_ == disk_pressure::none ? result<bool>{false} : seal_if_dead();
 }
 
-/// @pre nothing is pinned
+/// @pre at most logs are pinned
 void store_impl::compact_state() {
   {
     const std::lock_guard lock{mutex_};
-    replaced_checkpoints_.clear();
+    std::erase_if(replaced_checkpoints_, [this](const auto& each) {
+      return !pins_->of_logs.contains(each.first.first.partition);
+    });
   }
-  if (const auto free = disk_free())
+  // A snapshot would keep the deleted letters through a compaction.
+  if (const auto free = disk_free(); free && replaced_checkpoints_.empty())
     state_->compact(pressure_, *free);
 }
 
-result<bool> store_impl::tidy_generations() {
-  const auto history = pressure_ == disk_pressure::none ? first_of_history() : active_->number();
+std::vector<std::shared_ptr<log_pin>>
+store_impl::pins_on(const sealed_generation& generation) const {
+  std::vector<std::shared_ptr<log_pin>> found;
+  for (const auto& [id, weak] : pins_->of_logs) {
+    auto pin = weak.lock();
+    if (pin == nullptr || !generation.partitions.contains(id))
+      continue;
+    const auto& pages = index_of(id).sealed.at(generation.where->number()).pages;
+    if (pin->holds_any_of({pages.front().entries.first, pages.back().entries.last}))
+      found.push_back(std::move(pin));
+  }
+  return found;
+}
+
+result<std::optional<bool>> store_impl::tidy_generations(pinned those) {
+  const auto tail = first_of_tail();
+  const auto kept_from = pressure_ == disk_pressure::none ? tail : active_->number();
   // An emptying that stops half way would take room and free none, so the live bytes must fit.
   const auto fits = room_for(write_class::control) / 4 * 3;
+  // Erasing can wait, so it takes no space that publishing needs.
+  const auto ample = fits - std::min(fits, options_.tail_free_min);
   const auto limit_of = [&](const sealed_generation& generation) {
-    return std::min(rewrite_limit(generation.room()), fits);
+    return std::max(std::min(rewrite_limit(generation.room()), fits),
+                    generation.must_go ? ample : 0);
   };
   const auto is_due = [&](const auto& each) {
     const sealed_generation& generation = each.second;
-    return (each.first < history || generation.is_emptying) &&
-           (generation.check || generation.live_when_kept < limit_of(generation));
+    return (each.first < kept_from || generation.is_emptying || generation.must_go) &&
+           (generation.check || generation.live_when_kept < limit_of(generation)) &&
+           (those == pinned::go || pins_on(generation).empty());
   };
   for (auto& each : sealed_) {
     if (!is_due(each))
       continue;
     const auto before = sealed_.size();
+    const bool is_of_tail = each.first >= tail && !each.second.must_go;
     auto done = tidy_one(each.second, limit_of(each.second));
     if (!done && done.error().code == ec::disk_full)
       continue; // a dead generation further on needs no room
     if (!done && done.error().code == ec::overloaded)
-      return false; // nothing is lost by waiting
+      return std::optional{false}; // nothing is lost by waiting
     if (!done)
       return poison(done.error());
     if (!*done)
       continue;
     if (pressure_ == disk_pressure::none)
-      return std::ranges::any_of(sealed_, is_due);
-    // One generation less may suffice to keep the other history: that shows once its files are
-    // gone. The trash is not to pay for that wait.
-    return pressure_ == disk_pressure::full || sealed_.size() >= before || has_trash_;
+      return std::optional{erasing_from_.has_value() || std::ranges::any_of(sealed_, is_due)};
+    // One generation less may suffice to keep the rest of the tail: that shows once its files are
+    // gone.
+    return std::optional{pressure_ == disk_pressure::full || sealed_.size() >= before ||
+                         !is_of_tail};
   }
-  return pressure_ == disk_pressure::none ? result<bool>{false} : seal_if_dead();
+  return std::optional<bool>{};
 }
 
 /// A generation with fewer live bytes is emptied.
@@ -154,24 +179,24 @@ result<bool> store_impl::seal_if_dead() {
   return true;
 }
 
-/// Spares are the first to go when room is short: before history, an alarm or a refusal.
+/// Spares are the first to go when room is short: before the tail, an alarm or a refusal.
 result<bool> store_impl::tidy_segments() {
   if (!segments_)
     return false;
   if (auto synced = segments_->sync_mark(); !synced)
     return synced.error();
-  if (is_low(std::max(options_.history_free_min, 2 * reserved_bytes())))
+  if (is_low(std::max(options_.tail_free_min, 2 * reserved_bytes())))
     return segments_->pool().give_up_spares();
   segments_->pool().keep_spares();
   return false;
 }
 
-/// The oldest generation that stays for history even when dead. Newer ones hold less than
-/// `history_bytes`.
-std::uint64_t store_impl::first_of_history() const {
+/// The oldest generation that stays in the tail even when dead. Newer ones hold less than
+/// `tail_bytes`.
+std::uint64_t store_impl::first_of_tail() const {
   auto first = active_->number();
   auto behind = active_room();
-  for (auto each = sealed_.rbegin(); each != sealed_.rend() && behind < options_.history_bytes;
+  for (auto each = sealed_.rbegin(); each != sealed_.rend() && behind < options_.tail_bytes;
        ++each) {
     first = each->first;
     behind += each->second.room();
@@ -204,6 +229,7 @@ result<bool> store_impl::drop_or_keep(sealed_generation& generation, std::uint64
   generation.check = true;
   if (found->live_bytes > 0) {
     generation.is_emptying = true;
+    generation.emptied_pages.insert(found->emptied_pages.begin(), found->emptied_pages.end());
     if (auto moved = move_live(generation, found->live); !moved)
       return moved.error();
     return true;
@@ -228,8 +254,8 @@ result<store_impl::verdict> store_impl::judge(const sealed_generation& generatio
       return found;
     }
     for (const auto& summary : pages)
-      found.needed +=
-          count_needed(index, summary.offsets) + index.needed_pieces.count_in(summary.entries);
+      found.needed += count_within(index.needed, summary.offsets) +
+                      index.needed_pieces.count_in(summary.entries);
   }
   if (generation.needed_when_kept > 0 && found.needed >= generation.needed_when_kept &&
       generation.live_when_kept >= live_limit && !generation.is_emptying) {
@@ -243,8 +269,13 @@ result<store_impl::verdict> store_impl::judge(const sealed_generation& generatio
     for (const auto& summary : part.pages) {
       if (found.keep || (generation.is_emptying && found.live_bytes >= step_bytes_max))
         return found;
+      if (generation.emptied_pages.contains(summary.number))
+        continue;
+      const auto live_before = found.live_bytes;
       if (auto judged = judge_page(index, part, summary, found); !judged)
         return judged.error();
+      if (found.live_bytes == live_before)
+        found.emptied_pages.push_back(summary.number);
       found.keep =
           !generation.is_emptying && found.live_bytes > 0 && found.live_bytes >= live_limit;
     }
@@ -324,11 +355,18 @@ result<void> store_impl::destroy(sealed_generation& generation) {
       number, {generation_state::gone, generation.first_sequence, generation.end_sequence, {}});
   if (auto written = state_->commit(batch); !written)
     return written;
+  for (const auto& pin : pins_on(generation))
+    pin->revoke(); // before a reader can miss an entry
   auto where = generation.where;
+  auto* const spares = segments_ && !may_have_erased(generation) ? &segments_->pool() : nullptr;
+  const auto bytes = generation.room();
+  removing_bytes_ += bytes;
   forget(number, std::move(books)); // `generation` is gone from here on
   // The record stays until a start finds no files: removed names may return after a power cut.
-  remover_.run([this, where = std::move(where)] {
-    if (auto destroyed = where->destroy(segments_ ? &segments_->pool() : nullptr); !destroyed) {
+  remover_.run([this, where = std::move(where), spares, bytes] {
+    const auto destroyed = where->destroy(spares);
+    removing_bytes_ -= bytes;
+    if (!destroyed) {
       std::lock_guard lock{mutex_};
       worker_said_.push_back(destroyed.error().detail + "; the next start tries again");
     }

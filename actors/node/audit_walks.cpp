@@ -16,8 +16,10 @@ constexpr std::size_t unreadable_max = 1'000; ///< entries; a walk that meets mo
 constexpr milliseconds ask_again{200};
 constexpr milliseconds answer_within{500};
 constexpr milliseconds abandoned_after{30'000};
-/// A walk pins the store, so nothing is dropped until the walk ends.
-constexpr std::size_t pieces_without_room_max = 256;
+/// On a disk that stays short, each attempt may lose its pin.
+constexpr std::size_t attempts_max = 5;
+
+failure no_leader_now() { return {ec::not_leader, "the partition has no leader now: try again"}; }
 
 std::string first_fault(const audited_partition& books) {
   if (!books.faults.empty())
@@ -110,25 +112,42 @@ std::function<void(const caf::error&)> audit_walks::fails(const walk_ptr& w) {
 result<audit_walks::walk_ptr> audit_walks::begin(partition_id partition,
                                                  const caf::strong_actor_ptr& copy) {
   const auto asked = caf::actor_cast<audited_actor>(copy);
-  const auto writer = find_role<storage_writer_actor>(self_->system(), role::storage_writer);
-  if (!asked || !writer)
-    return failure{ec::not_leader, "the partition has no leader now: try again"};
-  const auto w = std::make_shared<walk>(
-      walk{++newest_, partition, asked, node_->data->pin(), now_of(*self_).steady});
+  if (!asked)
+    return no_leader_now();
+  const auto w = std::make_shared<walk>(walk{++newest_, partition, asked, now_of(*self_).steady});
   all_.emplace(w->number, w);
   self_->delayed_send(self_, ask_again, atom::audit_v, w->number);
-  self_->request(asked, patience(), atom::basis_v)
+  attempt(w);
+  return w;
+}
+
+void audit_walks::attempt(const walk_ptr& w) {
+  const auto writer = find_role<storage_writer_actor>(self_->system(), role::storage_writer);
+  if (!writer)
+    return end(w, no_leader_now());
+  if (++w->attempts > attempts_max)
+    return end(w, failure{ec::limit_reached,
+                          "the disk of node " + node_->node +
+                              " is so short of space that old data was deleted under the audit " +
+                              std::to_string(attempts_max) +
+                              " times: free some space, and audit again"});
+  w->pin = node_->data->pin_log(w->partition);
+  w->next = log_index{1};
+  w->unreadable = 0;
+  w->groups.clear();
+  self_->request(w->copy, patience(), atom::basis_v)
       .then(
           [this, w, writer](const basis_ptr& basis) {
             self_->request(writer, patience(), atom::record_v, record_list{})
                 .then([this, w, basis](done) { read_behind(w, *basis); }, fails(w));
           },
           fails(w));
-  return w;
 }
 
 void audit_walks::read_behind(const walk_ptr& w, const audit_basis& basis) {
   auto dropped = node_->data->dropped(w->partition);
+  if (w->pin->is_revoked())
+    return attempt(w);
   if (!dropped)
     return end(w, dropped.error());
   w->books.emplace(basis, *std::move(dropped));
@@ -154,21 +173,14 @@ void audit_walks::step() {
 void audit_walks::go_on(const walk_ptr& w) {
   if (w->next > w->last && w->groups.empty())
     return close(w);
-  if (++w->pieces > pieces_without_room_max && !has_room())
-    return end(
-        w, failure{ec::limit_reached,
-                   "the disk of node " + node_->node +
-                       " has less free space than twice storage.disk-free-min, and an audit delays "
-                       "the deletion of old data: free some space before auditing a long log"});
-  if (const auto read = w->next <= w->last ? read_piece(*w) : read_letters(*w); !read)
+  const bool reads_log = w->next <= w->last;
+  const auto read = reads_log ? read_piece(*w) : read_letters(*w);
+  if (reads_log && w->pin->is_revoked())
+    return attempt(w);
+  if (!read)
     return end(w, read.error());
+  w->pin->narrow_to({w->next, w->last});
   reading_.push_back(w);
-}
-
-/// An audit must not be the reason why the node refuses messages.
-bool audit_walks::has_room() const {
-  const auto free = node_->data->disk_free();
-  return !free || *free / 2 >= node_->bounds.storage.disk_free_min;
 }
 
 /// A damaged entry is one fault, and the walk goes on after it. An entry that is unreadable only at

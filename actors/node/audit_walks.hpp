@@ -25,7 +25,7 @@ public:
 
   audit_walks(reader self, context_ptr node);
 
-  /// Pins the store, asks the copy's actor for its state, and waits until the writer has written
+  /// Pins the log, asks the copy's actor for its state, and waits until the writer has written
   /// that state's entries. Then reads the log, and asks again what has changed meanwhile. In this
   /// order no change between the compared sides goes unnoticed.
   /// @param copy an `audited_actor`: the partition's leader, or a follower
@@ -43,12 +43,12 @@ private:
     std::uint64_t number = 0;
     partition_id partition;
     audited_actor copy;
-    std::shared_ptr<store_pin> pin;
     milliseconds asked{};
+    std::shared_ptr<log_pin> pin{};
     caf::typed_response_promise<audit_answer> waiting{}; ///< pending: an asker waits for news
     std::optional<auditor> books{};                      ///< while it reads
     log_index next{1}, last{};
-    std::size_t unreadable = 0, pieces = 0;
+    std::size_t unreadable = 0, attempts = 0;
     std::vector<std::string> groups{}; ///< whose dead letters are still to be read
     message_offset letters_from{};     ///< in the last of `groups`
     std::optional<result<books_ptr>> outcome{};
@@ -56,9 +56,10 @@ private:
   using walk_ptr = std::shared_ptr<walk>;
 
   result<walk_ptr> begin(partition_id partition, const caf::strong_actor_ptr& copy);
+  /// Begins to read, also again after the store has revoked the pin.
+  void attempt(const walk_ptr& w);
   void read_behind(const walk_ptr& w, const audit_basis& basis);
   void go_on(const walk_ptr& w);
-  [[nodiscard]] bool has_room() const;
   [[nodiscard]] result<void> read_piece(walk& w);
   [[nodiscard]] result<void> read_letters(walk& w);
   void close(const walk_ptr& w);

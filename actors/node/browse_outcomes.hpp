@@ -18,4 +18,9 @@ namespace waybill {
 [[nodiscard]] result<void> add_outcomes(browsed_messages& found, rollback_pager& rollbacks,
                                         const browse_wish& wish);
 
+/// Takes these messages out of a look, with their bytes, and lists them as gone. The reader knows
+/// only what a checkpoint has erased. @errors `damaged`
+[[nodiscard]] result<void> remove_deleted(browsed_messages& found,
+                                          const std::vector<offset_range>& deleted);
+
 } // namespace waybill

@@ -27,6 +27,13 @@ public:
 
   /// Examines the message `next` and its neighbours within `left`. @returns the examined messages
   result<offset_range> at(message_offset next, offset_range left) {
+    const auto erased = std::ranges::upper_bound(erased_, next, {}, &offset_range::end);
+    if (erased != erased_.end() && erased->first <= next)
+      return gone_.emplace_back(overlap(*erased, left));
+    if (erased != erased_.end())
+      left.end = std::min(left.end, erased->first);
+    if (erased != erased_.begin())
+      left.first = std::max(left.first, std::prev(erased)->end);
     const auto looked_up = log_.at(next);
     if (!looked_up)
       return looked_up.error();
@@ -150,6 +157,7 @@ private:
   const browse_wish& wish_;
   message_filter filter_;
   offset_log log_{data_, partition_};
+  const std::vector<offset_range> erased_ = data_.erased(partition_);
   chunks found_;
   std::vector<log_position> entries_;
   std::vector<offset_range> gone_, prepared_;

@@ -15,6 +15,8 @@ namespace waybill {
 namespace {
 
 constexpr std::uint64_t unseen_bytes_max = 1u << 20;
+/// A node that restarts often must erase too.
+constexpr milliseconds first_erasing_after = std::chrono::minutes{10};
 
 /// On the file system of the machine's temporary files, where trials and tests run. Nobody expects
 /// data to last there, so no alarm needs to remain.
@@ -45,7 +47,9 @@ disk_monitor::disk_monitor(caf::local_actor& self, node_context& node)
     : self_{self}, node_{node}, space_{alarms_of(self), "storage.disk-free-min", "",
                                        near_limit{node.bounds.storage.disk_free_min,
                                                   near_limit::bites::below}},
-      watch_{free_bytes_min_of(node)} {
+      watch_{free_bytes_min_of(node)}, erase_at_{now_of(self).steady +
+                                                 std::min(first_erasing_after,
+                                                          node.bounds.storage.erase_interval)} {
   look();
   const bool is_on_overlay = node_.data->is_on_overlay();
   if (!is_on_overlay && !node_.data->is_in_memory())
@@ -71,7 +75,17 @@ void disk_monitor::tick() {
   look();
   watch_pending();
   watch_backlogs();
+  erase_if_due();
   node_.figures->tell(disk_figures{node_.data->counters(), free_bytes_, node_.pending_bytes});
+}
+
+/// Erasing also drops the dead tail of other partitions, which the release before keeps.
+void disk_monitor::erase_if_due() {
+  const auto now = now_of(self_).steady;
+  if (now < erase_at_ || !node_.has_version(cluster_version_0_4))
+    return;
+  erase_at_ = now + node_.bounds.storage.erase_interval;
+  node_.data->begin_erasing();
 }
 
 void disk_monitor::written(std::uint64_t bytes) {
@@ -93,7 +107,6 @@ void disk_monitor::look() {
   free_bytes_ = *free;
   space_.look(free_bytes_);
   watch_.look(free_bytes_, now_of(self_).steady);
-  node_.is_disk_short = free_bytes_ / 2 < watch_.minimum();
   if (watch_.is_full() == node_.disk_full)
     return;
   const bool is_configured = watch_.minimum() == node_.bounds.storage.disk_free_min;

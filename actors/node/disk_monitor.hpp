@@ -19,7 +19,7 @@ public:
   /// Looks at the disk at once. `self` and `node` outlive this.
   disk_monitor(caf::local_actor& self, node_context& node);
 
-  /// Once a second; also publishes the store's metrics.
+  /// Once a second; also publishes the store's metrics, and has it erase when that is due.
   void tick();
   /// Looks again after many bytes: a second of dead letters can be more than the disk has left.
   void written(std::uint64_t bytes);
@@ -30,12 +30,14 @@ private:
   void look();
   void watch_pending();
   void watch_backlogs();
+  void erase_if_due();
   void announce(const std::string& cause);
 
   caf::local_actor& self_;
   node_context& node_;
   limit_gauge space_;
   disk_watch watch_;
+  milliseconds erase_at_;
   standing_alarm growing_{alarms_of(self_), "topic-growing", "retain-age", alarm_level::warning};
   std::uint64_t free_bytes_ = 0;   ///< at the last look
   std::uint64_t unseen_bytes_ = 0; ///< written since

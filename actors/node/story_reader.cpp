@@ -138,6 +138,10 @@ result<message_story> read_story(const store& data, const story_question& asked,
   }
   auto story = teller.close();
   story.told_until = told_until;
+  if (asked.is_deleted) {
+    story.key.clear();
+    story.came_from.clear();
+  }
   return story;
 }
 
@@ -147,6 +151,10 @@ result<found_messages> find_messages(const store& data, partition_id partition, 
   const auto dropped = data.dropped(partition);
   if (!dropped)
     return dropped.error();
+  const auto is_erased = [erased = data.erased(partition)](message_offset offset) {
+    const auto range = std::ranges::upper_bound(erased, offset, {}, &offset_range::end);
+    return range != erased.end() && range->first <= offset;
+  };
   found_messages found;
   for (auto end = last.value; end > 0;) {
     const auto hole = std::ranges::find_if(dropped->ranges, [end](const dropped_range& each) {
@@ -157,9 +165,10 @@ result<found_messages> find_messages(const store& data, partition_id partition, 
       continue;
     }
     const log_index first{end - std::min(end, window) + 1};
-    const auto offsets = offsets_with(data, partition, {first, log_index{end}}, key);
+    auto offsets = offsets_with(data, partition, {first, log_index{end}}, key);
     if (!offsets)
       return offsets.error();
+    std::erase_if(*offsets, is_erased);
     for (const auto each : *offsets | std::views::reverse)
       if (found.newest.size() < most)
         found.newest.push_back(each);

@@ -22,7 +22,7 @@ struct copy_carrier_state {
 
   copy_carrier_actor::stateful_pointer<copy_carrier_state> self;
   copy_carrier_args args;
-  std::unique_ptr<store_pin> pin; ///< nothing more is dropped while it is carried
+  std::shared_ptr<log_pin> pin; ///< of the entries that are still to be sent
   checkpoint up_to;
   std::string dropped;  ///< what is missing before it, encoded
   shared_bytes encoded; ///< the checkpoint
@@ -39,14 +39,15 @@ struct copy_carrier_state {
     args = std::move(a);
     ++args.node->carriers;
     self->monitor(args.to);
-    pin = args.node->data->pin();
+    pin = args.node->data->pin_log(args.partition);
     const auto newest = args.node->data->newest_checkpoint(args.partition);
     const auto missing = args.node->data->dropped(args.partition);
     if (!newest || !missing)
       return self->quit(to_error(newest ? missing.error() : newest.error()));
-    if (!*newest)
-      return self->quit(); // there will be one
+    if (!*newest || pin->is_revoked())
+      return self->quit(); // there will be another one
     up_to = **newest;
+    pin->narrow_to({next, up_to.state.at.index});
     encoded = shared_bytes{encode_checkpoint(up_to)};
     dropped = encode_dropped(*missing);
     send_checkpoint();
@@ -79,6 +80,7 @@ struct copy_carrier_state {
   }
 
   void step() {
+    pin->narrow_to({next, up_to.state.at.index});
     if (encoded.size() > 0)
       send_checkpoint();
     else if (next <= up_to.state.at.index)
@@ -89,6 +91,8 @@ struct copy_carrier_state {
 
   void send_entries() {
     auto live = args.node->data->read(args.partition, next, copied_piece_bytes);
+    if (pin->is_revoked())
+      return self->quit(); // the leader begins again, from a checkpoint that needs less
     if (!live)
       return self->quit(to_error(live.error()));
     const auto behind = std::ranges::find_if(

@@ -49,8 +49,8 @@ store_options options_of(const node_config& config, const node_options& options)
   result.open_generations_max = bounds.open_generations_max;
   result.tables_bytes_max = bounds.tables_bytes_max;
   result.empty_below_percent = bounds.empty_below_percent;
-  result.history_bytes = bounds.history_bytes;
-  result.history_free_min = bounds.disk_free_min / 2 * 3; // before any alarm or refusal
+  result.tail_bytes = std::min(bounds.history_bytes, dead_tail_bytes_max);
+  result.tail_free_min = bounds.disk_free_min / 2 * 3; // before any alarm or refusal
   result.env = options.env;
   result.disk_free = options.disk_free;
   result.log = [log = options.log](const std::string& line) { log(log_level::info, line); };
@@ -91,8 +91,7 @@ kafka::gateway_options kafka_options_of(const node_settings& from) {
           told.host,
           told.port,
           from.node.rack,
-          from.kafka.auto_create,
-          from.kafka.enforce_max_message_bytes};
+          from.kafka.auto_create};
 }
 
 /// The actors that a node cannot serve without. The storage readers are left out: a long walk of

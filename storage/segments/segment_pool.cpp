@@ -130,6 +130,14 @@ bool segment_pool::recycle(const std::string& path) {
   return true;
 }
 
+std::uint64_t segment_pool::spare_bytes() {
+  const std::lock_guard lock{mutex_};
+  std::uint64_t bytes = 0;
+  for (const auto& each : spares_)
+    bytes += each.bytes;
+  return bytes;
+}
+
 void segment_pool::keep_spares() {
   const std::lock_guard lock{mutex_};
   keeps_spares_ = true;

@@ -64,6 +64,8 @@ public:
   void keep_spares();
   /// Removes all spares, and takes none until `keep_spares`. @returns whether there were any
   bool give_up_spares();
+  /// Any thread.
+  [[nodiscard]] std::uint64_t spare_bytes();
   void discard(const std::string& path) const;
 
 private:

@@ -178,7 +178,7 @@ void empty_below() {
   });
 }
 
-/// What everybody has settled stays for traces, but no more than that.
+/// What everybody has settled stays as history, but no more than that.
 void history_bytes() {
   small_house house{{.flags = {flag("storage.generation-entries", small_generation),
                                flag("storage.history-bytes", 48 * large_message),
@@ -197,6 +197,29 @@ void history_bytes() {
   house.finish();
 }
 
+/// On a quiet node no generation would ever be sealed.
+void erase_interval() {
+  small_house house{
+      {.flags = {"--storage.erase-interval=1s", "--partitions.checkpoint-interval=20ms"}}};
+  add_topic(house);
+  auto paused = house.pause_bystander();
+  const std::string secret = "an address that must be forgotten";
+  static_cast<void>(house.admin().producer("orders", {.linger = 0ms}).send(secret));
+  const auto is_on_disk = [&] {
+    return std::ranges::any_of(house.env().files(), [&](const std::string& file) {
+      std::string bytes; // the file may go meanwhile
+      return !leveldb::ReadFileToString(&house.env(), file, &bytes).ok() ||
+             bytes.find(secret) != std::string::npos;
+    });
+  };
+  CHECK(is_on_disk());
+  static_cast<void>(house.admin().purge_topic("orders", 0, {.how = disposal::permanent}));
+  const auto ids = house.send("orders", 3);
+  CHECK(comes_true(patience, [&] { return !is_on_disk(); }));
+  paused.unlock();
+  expect_all(house, ids);
+}
+
 } // namespace
 
 void add_storage_drivers(limit_drivers& to) {
@@ -209,6 +232,7 @@ void add_storage_drivers(limit_drivers& to) {
   to["storage.tables-bytes-max"] = tables_bytes;
   to["storage.empty-below-percent"] = empty_below;
   to["storage.history-bytes"] = history_bytes;
+  to["storage.erase-interval"] = erase_interval;
 }
 
 } // namespace waybill::test

@@ -4,6 +4,7 @@
 
 Example: tests/system/browse_test.py --bin build/release/apps
 """
+import itertools
 import json
 import pathlib
 import select
@@ -177,6 +178,29 @@ def a_file_of_another_program_is_taken(cli: Any, file: pathlib.Path) -> None:
     say("a file that was saved as UTF-16 can be imported")
 
 
+def deleted_ones_reach_nobody(cli: Any, work: pathlib.Path) -> None:
+    cli.call("topic", "create", "people", "--trash", "0")
+    cli.call("group", "set", "people", "mailer")
+    cli.call("publish", "people", "--key", "secret-key", lines=[f"secret-{n}" for n in range(10)])
+    cli.call("topic", "purge", "people", "--permanent", "--yes")
+    cli.call("publish", "people", "--body", "later")
+    shown = cli.objects("browse", "people", "--from", "earliest")
+    must("right after the purge only the later message is shown", bodies(shown) == ["later"], shown)
+    for words in (("export", "people", "-"), ("trace", "people/0/3")):
+        told = cli.try_call(*words)[1]
+        must(f"{words[0]} tells nothing of their content", "secret-" not in told, told)
+    attempts = itertools.count()
+
+    def new_backup_lacks_them() -> bool:  # from the next checkpoint on
+        backup = work / f"backup-{next(attempts)}"
+        cli.call("backup", "run", str(backup))
+        stored = b"".join(each.read_bytes() for each in backup.rglob("*.wb"))
+        return b"later" in stored and b"secret-" not in stored
+    until("a new backup lacks them", new_backup_lacks_them)
+    cli.call("audit", "people", "--deep")
+    say("what was deleted permanently reaches no reader")
+
+
 def what_is_gone_is_explained(binaries: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-browse-") as directory:
         work = pathlib.Path(directory)
@@ -225,6 +249,7 @@ def main() -> None:
         an_import_brings_all(cli, file)
         a_file_of_another_program_is_taken(cli, file)
         what_consume_writes_is_taken(cli)
+        deleted_ones_reach_nobody(cli, work)
     what_is_gone_is_explained(binaries)
     any_node_answers(binaries)
 

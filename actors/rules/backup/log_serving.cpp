@@ -15,6 +15,8 @@ namespace {
 /// A short read may pin a nearly full disk, as a short audit may.
 constexpr std::size_t slices_without_space_max = 256;
 
+log_point point_after(const entry& e) { return {position_of(e), offsets_of(e).end, e.stamped}; }
+
 log_slice diverged_at(const log_position& after, log_index commit) {
   return {.commit = commit,
           .diverged = "the log no longer has entry " + std::to_string(after.index.value) +
@@ -89,8 +91,11 @@ result<log_slice> serve_log(const store& data, partition_id partition, const log
   }
   if (entries->empty())
     return slice;
-  const auto& last = entries->back();
-  slice.end = {position_of(last), offsets_of(last).end, last.stamped};
+  slice.end = point_after(entries->back());
+  std::erase_if(*entries, [&data](const entry& each) { return data.is_erased(each); });
+  if (entries->empty())
+    return slice;
+  slice.end = point_after(entries->back());
   slice.count = static_cast<std::uint32_t>(entries->size());
   slice.entries = encode_entries(*entries);
   return slice;
@@ -123,12 +128,13 @@ result<state_slice> state_snapshots::read(partition_id partition, const state_re
     if (open_.size() >= open_max)
       return failure{ec::overloaded, "this node is sending " + std::to_string(open_max) +
                                          " checkpoints to backups already; try again later"};
-    auto pin = data_.pin();
+    auto pin = data_.pin_log(partition);
     auto newest = data_.newest_checkpoint(partition);
     if (!newest)
       return newest.error();
     if (!*newest || (*newest)->state.at.index <= request.newer_than)
       return state_slice{};
+    pin->narrow_to({log_index{request.after.index.value + 1}, (*newest)->state.at.index});
     shared_bytes encoded{encode_checkpoint(**newest)};
     number = ++newest_;
     open_.emplace(number,

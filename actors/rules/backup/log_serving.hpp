@@ -28,7 +28,8 @@ answer_without_store(const log_position& commit, std::span<const epoch_begin> ep
                                                       std::span<const epoch_begin> epochs,
                                                       const log_position& after);
 
-/// The entries after `after`, up to `commit`. Pins nothing. @errors as `store::read`
+/// The entries after `after`, up to `commit`; erased ones count as dropped. Pins nothing. @errors
+/// as `store::read`
 [[nodiscard]] result<log_slice> serve_log(const store& data, partition_id partition,
                                           const log_position& after, const log_point& commit);
 
@@ -55,7 +56,7 @@ private:
   std::optional<next_slice> next_;
 };
 
-/// Checkpoints that are being read in slices. Each pins the store, so that its dead letters stay.
+/// Checkpoints that are being read in slices. Each pins its log, so that its dead letters stay.
 /// Times are of one steady clock.
 class state_snapshots {
 public:
@@ -79,7 +80,7 @@ public:
 private:
   struct snapshot {
     partition_id partition;
-    std::unique_ptr<store_pin> pin;
+    std::shared_ptr<log_pin> pin; ///< if it is revoked, the reader finds a gap later
     checkpoint state;
     shared_bytes encoded;
     milliseconds used{};

@@ -94,6 +94,7 @@ struct story_question {
   /// `outcome_of(state, message_outcome::unknown)`: tells which decision has won.
   message_outcome outcome = message_outcome::unknown;
   std::vector<trash_label> trash{}; ///< the items that have the message now
+  bool is_deleted = false;          ///< from the topic: the story tells nothing of its content
 };
 
 class storyteller {

@@ -1,6 +1,7 @@
 // Calls, log matching and streams of a leader's followers.
 #include "actors/rules/replication/follower_streams.hpp"
 
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/replication/leader.hpp"
 #include "actors/rules/replication/log_match.hpp"
 #include "storage/model/assert.hpp"
@@ -254,15 +255,25 @@ void follower_streams::send(follower_place& f, const log_position& after,
 
 /// The acknowledgements that would free a replica's full disk may lie behind messages for which it
 /// has no room. The checkpoint takes it past both. A member never qualifies: its log has all that
-/// is committed.
+/// is committed. Likewise a cut of history lies behind that history, which an empty replica would
+/// otherwise have to hold in full.
 bool follower_streams::gains_room_by_checkpoint(const replica_stand& replica) const {
-  if (replica.held_on_full_disk == 0)
+  const bool is_empty = replica.last.index == log_index{};
+  if (replica.held_on_full_disk == 0 && !is_empty)
     return false;
   const auto newest = leader_.disk_.data().newest_checkpoint(leader_.terms().partition);
-  return newest && *newest && (*newest)->state.at.index > replica.last.index &&
-         (*newest)->state.at.written >= replica.last.written &&
+  if (!newest || !*newest)
+    return false;
+  const auto& state = (*newest)->state;
+  const auto history = tally_of(state.space.history).count;
+  if (is_empty && history > 0)
+    return true;
+  // History that does not fit is cut for the filling.
+  const auto held = held_by(**newest);
+  return replica.held_on_full_disk > 0 && state.at.index > replica.last.index &&
+         state.at.written >= replica.last.written &&
          leader_.in_sync_.record().forced <= replica.last.written &&
-         held_by(**newest) <= replica.held_on_full_disk / 2;
+         held - std::min(held, history) <= replica.held_on_full_disk / 2;
 }
 
 /// The follower gets the newest checkpoint in place of the entries that it lacks, and follows again

@@ -132,7 +132,7 @@ TEST_CASE("spares are bounded, go when room is short, and do not outlive a start
   std::atomic<std::uint64_t> free = std::uint64_t{1} << 40;
   test::journal_scene s;
   s.store.options.generation_bytes = 256u << 10;
-  s.store.options.history_free_min = 1u << 30;
+  s.store.options.tail_free_min = 1u << 30;
   s.store.options.disk_free = [&free] { return free.load(); };
   s.store.reopen();
   while (s.store->counters().generations < 5)

@@ -44,9 +44,10 @@ struct journal_scene {
     auto filler = store.begin(9);
     while (store->counters().generations == 1)
       store.write({filler.next(1, 9'000)});
-    must(store->end_copy(filler.partition()));
+    store.checkpoint_at_end(filler); // the files of an ended replica would not become spares
     store.tidy_all();
     await([this] { return !store.env.FileExists(store.generation(1)); });
+    must(store->end_copy(filler.partition()));
     filler = store.begin(10);
     while (!decode_segment_header(store.env.contents(store.segments(2).back()))->was_used)
       store.write({filler.next(1, 9'000)});

@@ -139,13 +139,13 @@ TEST_CASE("while a pin lives nothing is destroyed or emptied", "[store][drop]") 
   CHECK(store.read_all(log.partition()).size() == 5);
 }
 
-TEST_CASE("so much of what is dead stays as history, and goes first when the disk runs low",
+TEST_CASE("so much of what is dead stays as a tail, and goes first when the disk runs low",
           "[store][drop]") {
   test::store_fixture store;
   store.options.generation_entries = 10;
   store.options.empty_below_percent = 20;
-  store.options.history_bytes = 88'000;
-  store.options.history_free_min = 100 << 20;
+  store.options.tail_bytes = 88'000;
+  store.options.tail_free_min = 100 << 20;
   std::uint64_t free = 1ull << 40;
   store.options.disk_free = [&] { return free; };
   store.open();

@@ -366,12 +366,12 @@ TEST_CASE("what is missing, or not of the leader's log, makes no copy", "[store]
   }
 }
 
-TEST_CASE("a disk without room for history is filled with the needed entries alone",
+TEST_CASE("a disk without room for a tail is filled with the needed entries alone",
           "[store][fill]") {
   leader from{GENERATE(57u, 60u)};
   test::store_fixture store;
   make_small(store);
-  store.options.history_bytes = 1u << 30;
+  store.options.tail_bytes = 1u << 30;
   store.options.disk_free = [] { return std::uint64_t{100} << 20; };
   store.open();
   from.fill_all(*store);

@@ -73,6 +73,28 @@ struct letter_scene {
   test::log_maker log{{}}, other{{}};
 };
 
+TEST_CASE("erasing takes even one small deleted letter off the disk", "[store][letters]") {
+  letter_scene s;
+  s.put({1, 2}, 200);
+  must(s.try_checkpoint({1, 2}));
+  const auto body = must(s.data->dead_letters(s.log.partition(), "g", {}, 1, SIZE_MAX))[0].message;
+  s.remove({1});
+  must(s.try_checkpoint({2}));
+  const auto is_on_disk = [&] {
+    return std::ranges::any_of(s.data.env.files(), [&](const std::string& file) {
+      std::string bytes; // a compaction may remove the file meanwhile
+      return !leveldb::ReadFileToString(&s.data.env, file, &bytes).ok() ||
+             bytes.find(body) != std::string::npos;
+    });
+  };
+  s.data.tidy_all();
+  CHECK(is_on_disk());
+  s.data->begin_erasing();
+  s.data.tidy_all();
+  test::journal_scene::await([&] { return !is_on_disk(); });
+  CHECK(s.visible() == letter_offsets{2});
+}
+
 letter_offsets first_offsets(std::uint64_t count) {
   letter_offsets offsets;
   while (offsets.size() < count)

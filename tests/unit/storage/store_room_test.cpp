@@ -20,8 +20,8 @@ struct small_disk_scene {
 
   small_disk_scene() {
     data.options.write_buffer_bytes = mib;
-    data.options.history_bytes = 1u << 30;
-    data.options.history_free_min = 36 * mib;
+    data.options.tail_bytes = 1u << 30;
+    data.options.tail_free_min = 36 * mib;
     data.options.disk_free = [this] {
       return capacity - std::min(capacity.load(), data.disk_bytes());
     };
@@ -69,7 +69,7 @@ TEST_CASE("a full disk gets back what is dead, wherever it lies", "[store][room]
   }
 }
 
-TEST_CASE("history stays while there is room", "[store][room]") {
+TEST_CASE("the dead tail stays while there is room", "[store][room]") {
   small_disk_scene s;
   s.capacity = 100 * small_disk_scene::mib;
   s.data.write(s.one.next_many(30, 1, small_disk_scene::entry_bytes));
@@ -98,6 +98,10 @@ TEST_CASE("the store's reserve serves the writes that make room, and no others",
   };
   must(s.data->write({{}, {{"key", "value"}}, {{s.one.partition(), epoch{1}}}}));
   CHECK(write_first(entry_kind::messages, "batch") == ec::disk_full);
+  must(s.data->write({{s.two.next(0, 1'000, entry_kind::piece)}, {}, {}}));
+  s.capacity = 9 * small_disk_scene::mib;
+  CHECK(write_first(entry_kind::piece, std::string(small_disk_scene::mib, 'p')) == ec::disk_full);
+  s.capacity = s.data->reserved_bytes() - 1;
   delivery_record record;
   auto& changes = record.groups.emplace_back();
   changes.group = "g";
