@@ -5,6 +5,8 @@
 #include "actors/rules/backup/backup_notes.hpp"
 #include "actors/rules/backup/catalog.hpp"
 #include "net/model/backups.hpp"
+#include "storage/model/entries_codec.hpp"
+#include "storage/model/records_codec.hpp"
 
 namespace waybill {
 
@@ -18,6 +20,18 @@ void with_records(const admin_exchange& exchange, std::string_view prefix,
                   std::function<void(const versioned_list&)> then) {
   exchange.await<versioned_list>(
       exchange.request(metadata_of(exchange), atom::list_v, std::string{prefix}), std::move(then));
+}
+
+/// An older command would drop what it does not know, without a word.
+bool is_too_old(const admin_exchange& exchange, std::uint32_t understands) {
+  return understands < cluster_version_0_4 && exchange.node().has_version(cluster_version_0_4);
+}
+
+failure caller_too_old() {
+  return {ec::version_unsupported,
+          "this `waybill` is too old to back up or follow a cluster of version " +
+              std::to_string(cluster_version_0_4) +
+              ": use the command of release 0.4.0 or later, which continues in the same directory"};
 }
 
 // ---- Logs ---------------------------------------------------------------------------------------
@@ -58,17 +72,30 @@ void with_exact_leader(const admin_exchange& exchange, const partition_ref& part
                            });
 }
 
+/// A leader may hear of the cluster's new version before this node does.
+bool has_format_5(const log_slice& slice) {
+  const auto entries = decode_entries_in_place(slice.entries, slice.count);
+  return entries && std::ranges::any_of(*entries, [](const entry& e) { return needs_format_5(e); });
+}
+
 void serve(const model::read_log_request& request, const admin_reply<log_slice>& reply) {
+  if (is_too_old(reply, request.understands))
+    return reply.refuse(caller_too_old());
   with_exact_leader(reply, request.partition,
                     [&request, reply](const partition_leader_actor& leader) {
                       reply.await<log_slice>(reply.request(leader, atom::replay_v, request.after),
-                                             [reply](const log_slice& found) {
+                                             [&request, reply](const log_slice& found) {
+                                               if (request.understands < cluster_version_0_4 &&
+                                                   has_format_5(found))
+                                                 return reply.refuse(caller_too_old());
                                                reply.send(found, found.entries.size());
                                              });
                     });
 }
 
 void serve(const model::read_state_request& request, const admin_reply<state_slice>& reply) {
+  if (is_too_old(reply, request.understands))
+    return reply.refuse(caller_too_old());
   with_exact_leader(reply, request.partition,
                     [&request, reply](const partition_leader_actor& leader) {
                       reply.await<state_slice>(
@@ -128,7 +155,9 @@ call_terms terms(const model::read_catalog_request& /*request*/, const admin_cal
 }
 
 /// A client takes `unreachable` as the advice to try another node.
-void serve(const model::read_catalog_request& /*request*/, const catalog_reply& reply) {
+void serve(const model::read_catalog_request& request, const catalog_reply& reply) {
+  if (is_too_old(reply, request.understands))
+    return reply.refuse(caller_too_old());
   if (reply.node().coordinator_up)
     return flush_and_read(reply);
   when_answered<node_list>(

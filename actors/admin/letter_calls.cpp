@@ -193,7 +193,12 @@ void serve(const model::purge_dead_letters_permanently_request& request, const m
 
 void serve(const model::discard_dead_letters_request& request, const plain_reply& reply) {
   purge_letters(reply, {request.topic, request.group, 0, request.offsets}, request.discard,
-                [reply](const redrive_result& /*purged*/) { reply.send({}); });
+                [reply, cause = request.discard.cause](const redrive_result& purged) {
+                  if (cause == discard_cause::rejected)
+                    reply.node().figures->edges->count_dropped(drop_reason::rejected,
+                                                               purged.removed.size());
+                  reply.send({});
+                });
 }
 
 } // namespace

@@ -206,7 +206,8 @@ void restore_in_place(const model::restore_item_request& request, const trash_en
                               // The leader reports only their sum, so the split is exact only if
                               // one step does it all.
                               const bool are_appended = item.cause == discard_cause::time_to_live ||
-                                                        item.cause == discard_cause::length_limit;
+                                                        item.cause == discard_cause::length_limit ||
+                                                        item.cause == discard_cause::rejected;
                               const auto dead_letters =
                                   are_appended ? 0 : std::min(item.dead_letters, step.restored);
                               reply.send({{request.topic, step.restored - dead_letters,

@@ -45,7 +45,7 @@ bool has_topic(admin_api& client, const std::string& name) {
 }
 
 bool is_routine_item(const trash_item_info& item) {
-  for (auto cause = discard_cause::seek; cause <= discard_cause::unverified_commit;
+  for (auto cause = discard_cause::seek; cause <= discard_cause::rejected;
        cause = static_cast<discard_cause>(static_cast<int>(cause) + 1))
     if (item.cause == cause_name(cause))
       return is_routine(cause);
@@ -117,6 +117,8 @@ WAYBILL_TABLE(restore_report, "TrashRestored", "",
                                "Some of the messages may have been acknowledged before"),
                   WAYBILL_JSON(is_for_all_groups, "for_all_groups",
                                "Some return as new messages, which every group gets"),
+                  WAYBILL_JSON(missing, "missing",
+                               "What has not come back, such as a queue's bindings, and why"),
               });
 
 void add_trash_schemas(schema_set& to) { to.add<trash_listing, restore_report, emptied_trash>(); }
@@ -149,6 +151,7 @@ restore_report restore_from_trash(admin_api& client, const restore_request& requ
     report.dead_letters += outcome.restored.dead_letters;
     report.may_repeat = report.may_repeat || outcome.restored.may_repeat;
     report.is_for_all_groups = report.is_for_all_groups || outcome.restored.is_for_all_groups;
+    std::ranges::copy(outcome.restored.missing, std::back_inserter(report.missing));
   }
   if (report.refused == report.items.size())
     throw client_error{*report.items.front().refusal};

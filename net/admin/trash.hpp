@@ -25,6 +25,7 @@ struct restore_report {
   std::uint64_t messages = 0, dead_letters = 0; ///< that came back
   std::uint64_t refused = 0;                    ///< items
   bool may_repeat = false, is_for_all_groups = false;
+  std::vector<std::string> missing{}; ///< of all items that came back
 };
 WAYBILL_HAS_TABLE(restore_report);
 

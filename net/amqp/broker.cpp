@@ -20,8 +20,8 @@ struct broker::topology_parts {
 struct broker::cleanup_parts {
   explicit cleanup_parts(broker& of)
       : letters{of.sessions, of.records, of.out,
-                of.settings.keep_expired ? letter_forwarder::expired_letters::kept
-                                         : letter_forwarder::expired_letters::removed},
+                of.settings.keep_expired ? letter_forwarder::unwanted_letters::kept
+                                         : letter_forwarder::unwanted_letters::removed},
         keeper{of.sessions, of.records, of.queues, letters} {}
   letter_forwarder letters;
   queue_keeper keeper;

@@ -67,6 +67,7 @@ public:
   public:
     explicit locked_view(const catalog& of) : of_{of}, lock_{of.view_guard_} {}
     const topology* operator->() const { return &of_.view_; }
+    const topology& operator*() const { return of_.view_; }
     [[nodiscard]] view_status status() const { return of_.status_; }
 
   private:

@@ -405,7 +405,9 @@ consuming::settlement consuming::meaning_of(const basic_settle& what) const {
   if (what.which == id::basic_ack)
     return {settle_kind::ack};
   if (!what.requeue)
-    return {settle_kind::bury, rejected_reason};
+    return {settle_kind::bury, scope_.all.sessions.node().has_version(cluster_version_0_4)
+                                   ? rejected_reason
+                                   : kept_rejected_reason};
   if (what.which == id::basic_nack && !scope_.all.settings.nack_counts)
     return {settle_kind::give_back};
   return {settle_kind::nack, requeued_reason};

@@ -25,7 +25,7 @@ public:
       on.node().save_queue = [this](std::string_view topic, topic_deletion& to) {
         const auto view = all_.view();
         if (const auto queue = view->queue_of_topic(topic))
-          save_queue(*queue, view->bindings_to(queue->id), to);
+          save_queue(*queue, *view, to);
       };
     }
     definitions_.add_calls();

@@ -18,6 +18,8 @@ model::discard_dead_letters_request removal_of(const queue_record& queue, discar
   call.discard = {.is_permanent = cause == discard_cause::none, .cause = cause};
   if (cause == discard_cause::dead_letter_purge)
     call.discard.setting = "dead-letter-exchange, to a queue in memory";
+  else if (cause == discard_cause::rejected)
+    call.discard.setting = "no dead-letter-exchange";
   else if (cause != discard_cause::none)
     call.discard.setting = cause == discard_cause::length_limit ? "max-length" : "message-ttl";
   if (is_routine(cause) && queue.policy && queue.policy->revision > 0)
@@ -195,11 +197,11 @@ task<> letter_forwarder::look_up_topics(queue_ptr queue, letter_list letters) {
 task<std::optional<letter_forwarder::held_up>>
 letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached) {
   const auto& exchange = queue->terms.dead_letter_exchange;
-  const bool removes_expired = expired_ == expired_letters::removed;
+  const bool removes_unwanted = unwanted_ == unwanted_letters::removed;
   // What a limit of `waybill group set` or of an earlier policy has dropped stays a dead letter.
   const bool drops_head = (queue->terms.max_length || queue->terms.max_bytes) &&
                           queue->terms.overflow == overflow_mode::dead_letter;
-  if (!queue->may_owe_letters() && !removes_expired && !drops_head)
+  if (!queue->may_owe_letters() && !removes_unwanted && !drops_head)
     co_return std::nullopt;
   const auto work = std::make_shared<page>(bridge_.on(), reached);
   for (;;) {
@@ -229,8 +231,10 @@ letter_forwarder::forward(queue_ptr queue, message_offset from, progress reached
         work->stays(each.offset, "the queue has no dead-letter exchange");
       else if (each.why == failed_because::overflow && drops_head && !exchange)
         work->gone[discard_cause::length_limit].push_back(each.offset);
-      else if (each.why == failed_because::expired && removes_expired)
+      else if (each.why == failed_because::expired && removes_unwanted)
         work->gone[discard_cause::time_to_live].push_back(each.offset);
+      else if (each.reason == rejected_reason && removes_unwanted)
+        work->gone[discard_cause::rejected].push_back(each.offset);
     while (work->open > 0)
       co_await work->changed.next();
     const auto gone = std::exchange(work->gone, {});

@@ -1,5 +1,5 @@
 // Sends a queue's dead letters on to its dead-letter exchange, and removes those that have expired
-// without one. On the first loop. Source: docs/amqp.md.
+// or were rejected without one. On the first loop. Source: docs/amqp.md.
 //
 // A letter is removed only after every queue on its way has committed it. So none is lost. If this
 // node ends between the two steps, the next leader's node sends it again.
@@ -13,9 +13,10 @@ namespace waybill::amqp {
 
 class letter_forwarder {
 public:
-  enum class expired_letters : std::uint8_t { removed, kept };
-  letter_forwarder(bridge& over, catalog& records, publisher& out, expired_letters expired)
-      : bridge_{over}, records_{records}, out_{out}, expired_{expired} {}
+  /// Expired and rejected ones that no dead-letter exchange is owed.
+  enum class unwanted_letters : std::uint8_t { removed, kept };
+  letter_forwarder(bridge& over, catalog& records, publisher& out, unwanted_letters unwanted)
+      : bridge_{over}, records_{records}, out_{out}, unwanted_{unwanted} {}
 
   /// The topics that have a letter already, so that a further try passes over them.
   using progress = std::shared_ptr<std::map<message_offset, std::set<std::string>>>;
@@ -41,7 +42,7 @@ private:
   bridge& bridge_;
   catalog& records_;
   publisher& out_;
-  const expired_letters expired_;
+  const unwanted_letters unwanted_;
 };
 
 } // namespace waybill::amqp

@@ -14,8 +14,7 @@ namespace waybill::amqp {
 enum class removal_cause : std::uint8_t { unused, no_consumer, no_owner };
 
 /// Adds the queue and its bindings to what the trash keeps of its topic.
-void save_queue(const queue_record& queue, const std::vector<binding_record>& bindings,
-                topic_deletion& to);
+void save_queue(const queue_record& queue, const topology& view, topic_deletion& to);
 
 /// What `queue_record::applied` is once the queue's present policy is in effect.
 [[nodiscard]] std::string applied_mark(const queue_record& queue);
@@ -92,10 +91,10 @@ public:
   /// Whether a deleted queue can come back under this name. What is left of it is cleared away.
   /// @errors `topic_exists`
   [[nodiscard]] task<result<void>> check_free(std::string vhost, std::string name);
-  /// Declares the queue on its topic, which is back from the trash, and binds it where the
-  /// exchanges still exist.
-  [[nodiscard]] task<result<void>> restore(queue_record queue,
-                                           std::vector<binding_record> bindings);
+  /// Declares the queue on its topic, which is back from the trash, and binds it.
+  /// @returns those bindings whose exchange or queue has gone meanwhile
+  [[nodiscard]] task<result<std::vector<binding_record>>>
+  restore(queue_record queue, std::vector<binding_record> bindings);
 
   /// After a leader has said that there is no such topic: whether the coordinator agrees. This node
   /// may only be behind. A record whose topic was deleted is removed.

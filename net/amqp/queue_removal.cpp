@@ -336,7 +336,7 @@ task<result<void>> queue_desk::destroy(queue_ptr queue, topic_deletion deletion)
     co_return result<void>{};
   if (!now->deletion_cause.empty())
     deletion = {now->deletion_cause, now->deleted_by};
-  save_queue(*now, records_.view().bindings_to(now->id), deletion);
+  save_queue(*now, records_.view(), deletion);
   const model::remove_topic_request request{now->topic, now->topic_number, deletion};
   for (const auto until = bridge_.deadline();;) {
     const auto removed = co_await bridge_.persist(request);

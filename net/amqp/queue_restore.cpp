@@ -9,14 +9,56 @@ namespace waybill::amqp {
 
 namespace {
 
-/// The queue comes back without its connection, and as if it had had no consumer yet. Under another
-/// name or without its owner, bindings would only fill it with messages that nobody expects there.
-void prepare_return(saved_queue& saved, const model::undelete_topic_request& request) {
-  auto& queue = *saved.queue;
-  const bool renames = !request.to.empty() && request.to != queue.name;
-  if (renames || queue.owner)
-    saved.bindings.clear();
-  if (renames)
+using sentences = std::vector<std::string>;
+
+std::string unbound_text(const saved_queue& saved, const binding_record& binding,
+                         std::string_view why) {
+  const auto source = saved.exchanges.find(binding.source);
+  return "The binding to " +
+         (source == saved.exchanges.end() ? "an exchange"
+                                          : named("exchange", source->second, saved.queue->vhost)) +
+         " with the key '" + escaped(binding.routing_key) + "'" +
+         (binding.arguments.empty() ? "" : " and arguments") + " is missing: " + std::string{why} +
+         ".";
+}
+
+/// Points each binding to the exchange that has its source's name now. Under another name or
+/// without its owner, bindings would only fill the queue with messages that nobody expects there.
+/// @returns what cannot come back
+sentences choose_bindings(saved_queue& saved, const topology& view,
+                          const model::undelete_topic_request& request) {
+  const auto& queue = *saved.queue;
+  std::string_view why_none;
+  if (!request.to.empty() && request.to != queue.name)
+    why_none = "the queue has another name";
+  else if (queue.owner)
+    why_none = "the queue was exclusive";
+  sentences missing;
+  for (auto& each : std::exchange(saved.bindings, {})) {
+    if (const auto same = view.find_exchange(each.source))
+      saved.exchanges[same->id] = same->name;
+    const auto name = saved.exchanges.find(each.source);
+    const bool is_named = name != saved.exchanges.end();
+    const auto source = is_named ? view.find_exchange(queue.vhost, name->second) : nullptr;
+    if (!why_none.empty()) {
+      missing.push_back(unbound_text(saved, each, why_none));
+    } else if (source) {
+      each.source = source->id;
+      saved.exchanges[source->id] = source->name;
+      saved.bindings.push_back(std::move(each));
+    } else if (!request.dry_run || !is_named || !is_reserved(name->second)) {
+      // A dry run has not created the virtual host, which brings the predeclared exchanges.
+      missing.push_back(unbound_text(saved, each, "that exchange has been deleted"));
+    }
+  }
+  if (auto text = omitted_text(saved); !text.empty())
+    missing.push_back(std::move(text));
+  return missing;
+}
+
+/// The queue comes back without its connection, and as if it had had no consumer yet.
+queue_record returning(queue_record queue, const model::undelete_topic_request& request) {
+  if (!request.to.empty())
     queue.name = request.to;
   queue.id = catalog::draw_id();
   queue.topic = topic_of(queue.vhost, queue.name);
@@ -25,6 +67,7 @@ void prepare_return(saved_queue& saved, const model::undelete_topic_request& req
   queue.owner.reset();
   queue.was_consumed = queue.is_abandoned = false;
   queue.restored = wall_now();
+  return queue;
 }
 
 template <class Request>
@@ -45,13 +88,36 @@ task<result<void>> check_queue(broker& all, frontend::client_context& client, qu
   co_return is_free;
 }
 
+/// @param queue as it is to be @returns what is missing
+task<result<sentences>> restore_queue(broker& all, saved_queue saved, queue_record queue,
+                                      model::undelete_topic_request request) {
+  if (!request.dry_run && queue.vhost != default_vhost) {
+    const std::string same_type;
+    const auto created = co_await all.at_home(all.vhosts.create(queue.vhost, same_type));
+    if (!created)
+      co_return created.error();
+  }
+  auto missing = choose_bindings(saved, *all.view(), request);
+  if (request.dry_run)
+    co_return missing;
+  const auto unbound = co_await all.at_home(all.queues.restore(queue, saved.bindings));
+  if (!unbound)
+    co_return unbound.error();
+  for (const auto& each : *unbound)
+    missing.push_back(unbound_text(saved, each, "the exchange or the queue has just been deleted"));
+  co_return missing;
+}
+
 } // namespace
 
-void save_queue(const queue_record& queue, const std::vector<binding_record>& bindings,
-                topic_deletion& to) {
+void save_queue(const queue_record& queue, const topology& view, topic_deletion& to) {
+  saved_queue saved{queue, view.bindings_to(queue.id), {}};
+  for (const auto& each : saved.bindings)
+    if (const auto source = view.find_exchange(each.source))
+      saved.exchanges[source->id] = source->name;
   to.queue = queue.name;
   to.vhost = queue.vhost;
-  to.definitions = saved_text(queue, bindings);
+  to.definitions = saved_text(saved);
 }
 
 task<result<void>> queue_desk::check_free(std::string vhost, std::string name) {
@@ -71,7 +137,8 @@ task<result<void>> queue_desk::check_free(std::string vhost, std::string name) {
   co_return result<void>{};
 }
 
-task<result<void>> queue_desk::restore(queue_record queue, std::vector<binding_record> bindings) {
+task<result<std::vector<binding_record>>>
+queue_desk::restore(queue_record queue, std::vector<binding_record> bindings) {
   // A client that declares the queue just now takes the topic over.
   while (!records_.view().find_queue(queue.vhost, queue.name)) {
     const auto written =
@@ -79,15 +146,21 @@ task<result<void>> queue_desk::restore(queue_record queue, std::vector<binding_r
     if (!written)
       co_return written.error();
   }
+  std::vector<binding_record> unbound;
   for (auto& each : bindings) {
-    if (!current(queue) || !records_.view().find_exchange(each.source))
+    const auto holder = records_.view().queue_of_topic(queue.topic);
+    if (!holder || holder->stage == queue_stage::deleting) {
+      unbound.push_back(each);
       continue;
-    each.destination = queue.id;
-    auto bound = co_await exchanges_.bind(each);
+    }
+    each.destination = holder->id;
+    const auto bound = co_await exchanges_.bind(each);
     if (!bound && bound.error().code != ec::not_found)
-      co_return bound;
+      co_return bound.error();
+    if (!bound)
+      unbound.push_back(each);
   }
-  co_return result<void>{};
+  co_return unbound;
 }
 
 task<result<restored_item>> restore_topic(broker& all, frontend::client_context& client,
@@ -100,31 +173,30 @@ task<result<restored_item>> restore_topic(broker& all, frontend::client_context&
   for (const auto& each : *listed)
     if (each->id == request.id)
       saved = parse_saved(each->deletion->definitions);
-  result<void> outcome;
+  auto of_topic = request;
+  queue_record queue;
   if (saved.queue) {
-    prepare_return(saved, request);
-    request.to = saved.queue->topic;
-    outcome = co_await check_queue(all, client, *saved.queue);
+    queue = returning(*saved.queue, request);
+    of_topic.to = queue.topic;
+    const auto is_free = co_await check_queue(all, client, queue);
+    if (!is_free)
+      co_return is_free.error();
   }
-  if (!outcome)
-    co_return outcome.error();
-  const auto response = co_await ask_as(client, request);
+  const auto response = co_await ask_as(client, of_topic);
   if (!response)
     co_return response.error();
-  const auto topic = request.to.empty() ? request.topic : request.to;
-  if (saved.queue && !request.dry_run) {
-    const std::string same_type;
-    if (saved.queue->vhost != default_vhost)
-      outcome = co_await all.at_home(all.vhosts.create(saved.queue->vhost, same_type));
-    if (outcome)
-      outcome = co_await all.at_home(all.queues.restore(*saved.queue, saved.bindings));
-  }
-  if (!outcome) // the code is one that no client repeats: the trash no longer has the topic
-    co_return failure{ec::in_doubt, "the messages are back in topic " + topic +
-                                        ", but the queue is not: declare it and its bindings (" +
-                                        outcome.error().detail + ")"};
   const auto& held = *(*response)->deletion;
-  co_return restored_item{topic, held.messages, held.dead_letters};
+  restored_item done{of_topic.to.empty() ? request.topic : of_topic.to, held.messages,
+                     held.dead_letters};
+  if (!saved.queue)
+    co_return done;
+  auto missing = co_await restore_queue(all, saved, queue, request);
+  if (!missing) // the code is one that no client repeats: the trash no longer has the topic
+    co_return failure{ec::in_doubt, "the messages are back in topic " + done.topic +
+                                        ", but the queue is not: declare it and its bindings (" +
+                                        missing.error().detail + ")"};
+  done.missing = *std::move(missing);
+  co_return done;
 }
 
 } // namespace waybill::amqp

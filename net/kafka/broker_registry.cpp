@@ -206,19 +206,24 @@ void broker_registry::tick() {
 void broker_registry::check_replicas() {
   if (unknown_replicas_.empty() || std::exchange(is_listing_topics_, true))
     return;
-  admin_.ask(model::resolve_topics_request{}, [this](const result<resolved_list>& answer) {
-    is_listing_topics_ = false;
+  const auto mark_known = [this](const result<resolved_list>& answer) {
     if (answer)
       for (const auto& each : *answer)
         unknown_replicas_.erase(each->id);
-    const auto is_deleted = [this](partition_id id) {
-      const auto found = home_.node().data().current(id);
-      return !found && found.error().code == ec::unknown_partition;
-    };
-    while (!unknown_replicas_.empty() && is_deleted(unknown_replicas_.begin()->second))
-      unknown_replicas_.erase(unknown_replicas_.begin());
-    start_update();
-  });
+  };
+  admin_.ask(model::list_deleted_topics_request{}, mark_known);
+  admin_.ask(model::resolve_topics_request{},
+             [this, mark_known](const result<resolved_list>& answer) {
+               is_listing_topics_ = false;
+               mark_known(answer);
+               const auto is_deleted = [this](partition_id id) {
+                 const auto found = home_.node().data().current(id);
+                 return !found && found.error().code == ec::unknown_partition;
+               };
+               while (!unknown_replicas_.empty() && is_deleted(unknown_replicas_.begin()->second))
+                 unknown_replicas_.erase(unknown_replicas_.begin());
+               start_update();
+             });
 }
 
 /// The coordinator's view goes first, because all nodes share it. A process that has not entered

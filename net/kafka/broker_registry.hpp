@@ -55,7 +55,8 @@ private:
   frontend::loop_metadata metadata_;
   bool is_listed_ = false; ///< the table has been read
   std::vector<model::cluster_member> nodes_;
-  /// A replica of each stored topic that the coordinator has not listed since the node's start.
+  /// A replica of each stored topic that the coordinator has not listed since the node's start,
+  /// in use or in the trash.
   std::map<topic_id, partition_id> unknown_replicas_;
   bool is_listing_nodes_ = false, is_listing_topics_ = false;
   bool has_partitions_ = false, is_listing_logs_ = false;

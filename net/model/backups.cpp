@@ -94,10 +94,12 @@ WAYBILL_TABLE(
 namespace waybill::model {
 
 WAYBILL_CALL(read_log_request, "readLog",
-             {WAYBILL_WIRE(partition, "."), WAYBILL_WIRE(after, "after")});
+             {WAYBILL_WIRE(partition, "."), WAYBILL_WIRE(after, "after"),
+              WAYBILL_WIRE(understands, "understands")});
 WAYBILL_CALL(read_state_request, "readState",
-             {WAYBILL_WIRE(partition, "."), WAYBILL_WIRE(read, ".")});
-WAYBILL_METHOD(read_catalog_request, "readCatalog");
+             {WAYBILL_WIRE(partition, "."), WAYBILL_WIRE(read, "."),
+              WAYBILL_WIRE(understands, "understands")});
+WAYBILL_CALL(read_catalog_request, "readCatalog", {WAYBILL_WIRE(understands, "understands")});
 WAYBILL_CALL(note_backup_request, "noteBackup", {WAYBILL_WIRE(note, ".")});
 WAYBILL_METHOD(list_backups_request, "listBackups");
 

@@ -54,6 +54,7 @@ WAYBILL_TABLE(restored_item, "", "",
                   WAYBILL_WIRE(dead_letters, "deadLetters"),
                   WAYBILL_WIRE(may_repeat, "mayRepeat"),
                   WAYBILL_WIRE(is_for_all_groups, "forAllGroups"),
+                  WAYBILL_WIRE(missing, "missing"),
               });
 WAYBILL_TABLE(emptied_trash, "TrashEmptied", "",
               {

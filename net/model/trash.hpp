@@ -59,6 +59,8 @@ struct restored_item {
   /// They return as new messages of their partition, which every group gets: they had no group, or
   /// one of Kafka's.
   bool is_for_all_groups = false;
+  /// What has not come back with it, such as a queue's binding, and why: a sentence each.
+  std::vector<std::string> missing{};
 };
 
 struct emptied_trash {

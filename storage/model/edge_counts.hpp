@@ -52,7 +52,7 @@ enum class drop_reason : std::uint8_t {
   topic_deleted,       ///< likewise, any other topic
   group_expired,       ///< likewise, a group that had no consumer for its policy's `expires`
   overflow,            ///< it exceeded a length limit, and became a dead letter
-  rejected             ///< by its consumer, in a queue in memory, which has no dead letters
+  rejected             ///< by its consumer, in a queue without a dead-letter exchange
 };
 inline constexpr std::array<std::string_view, 13> drop_reason_names{"unroutable",
                                                                     "returned",

@@ -268,7 +268,7 @@ def a_queue_explains_its_settings(s: Served, channel: Any) -> None:
 
 def main() -> None:
     port = free_port()
-    with a_node(parse_bin(__doc__), f"--amqp.listen=127.0.0.1:{port}") as s:
+    with a_node(parse_bin(__doc__), f"--amqp.listen=127.0.0.1:{port}", "--amqp.keep-expired=true") as s:
         s.api.description = Noting(s.api.description.whole)
         s.api.call("PUT", "/v1/amqp/vhosts/shop")
         connection = pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", port, "shop"))

@@ -106,8 +106,8 @@ class Base:
 
     def add_file(self, path: Path, number: int) -> None:
         data = path.read_bytes()
-        require(len(data) >= 48 and data[:16] == b"WAYBILL ARCH\0\0\0\1" and data[-8:] == b"WB-END\r\n",
-                "not a whole file of version 1")
+        require(len(data) >= 48 and data[:15] == b"WAYBILL ARCH\0\0\0" and data[15] in (1, 2) and data[-8:] == b"WB-END\r\n",
+                "not a whole file of version 1 or 2")
         size, high, low = struct.unpack(">QQQ", data[-32:-8])
         table = data[-32 - size:-32]
         require(size <= len(data) - 48 and xxh3(table) == (high, low), "the table does not match its digest")

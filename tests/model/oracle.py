@@ -241,6 +241,8 @@ class Topic:
             group.dying |= numbers
             if self.may_be_in_memory():
                 group.excuse(DELETED, numbers)
+            elif self.kind and name == QUEUE:  # without a dead-letter exchange they go to the trash
+                group.excuse("rejected", numbers - group.protected)
             elif answered and all(leases):
                 group.rejected |= numbers - group.protected
         elif numbers:

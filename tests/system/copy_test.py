@@ -203,6 +203,41 @@ def skipped_messages_are_not_taken_for_copied(side: Side, stack: contextlib.Exit
     say("messages that the group had skipped stop the copy when they come back")
 
 
+def what_the_trash_restores_is_not_taken_for_copied(side: Side) -> None:
+    command = "copy", "trashed-from", "trashed-to", "--group", "move"
+    for topic in "trashed-from", "trashed-to":
+        side.cli.call("topic", "create", topic, "--partitions", "1")
+    side.cli.call("group", "set", "trashed-from", "billing")
+    side.publish("trashed-from", range(5))
+    side.cli.call(*command)
+    side.publish("trashed-from", range(5, 15))
+    side.cli.call("consume", "trashed-from", "--group", "billing", "--max", "15")
+    side.cli.call("group", "delete", "trashed-from", "move", "--yes")
+    side.publish("trashed-from", range(15, 20))
+    side.cli.call(*command)
+    must("the new group has passed over the backlog", side.count("trashed-to") == 10)
+    side.cli.call("trash", "restore", "trashed-from", "--group", "move")
+    status, said = side.cli.try_call(*command)
+    must("the backlog stays unsettled", status == 1 and "new --group" in programs.in_one_line(said)
+         and side.unsettled("trashed-from", "move") == 10, said)
+    say("a backlog that the trash restores stops the copy")
+
+
+def a_group_that_began_late_resumes(side: Side) -> None:
+    """Delayed messages are copied, but not acknowledged, as after a kill."""
+    command = "copy", "late-from", "late-to", "--group", "move", "--json"
+    for topic in "late-from", "late-to":
+        side.cli.call("topic", "create", topic, "--partitions", "1")
+    side.cli.call("group", "set", "late-from", "billing")
+    side.publish("late-from", range(5))
+    side.cli.call("consume", "late-from", "--group", "billing", "--max", "5")
+    side.cli.call("publish", "late-from", "--deliver-at", "1d", lines=["later"])
+    for _ in range(2):
+        status, said = side.cli.try_call(*command)
+        must("the last batch is proof enough", status != 1 and side.count("late-to") == 1, said)
+    say("a copy that has passed over messages resumes")
+
+
 def a_purge_is_undone_from_a_copy_of_the_directory(main: Side, binaries: pathlib.Path, stack: contextlib.ExitStack) -> None:
     main.cli.call("topic", "create", "purged")
     main.cli.call("group", "set", "purged", "billing")
@@ -273,6 +308,8 @@ def main() -> None:
         reclaiming.node.start()
         a_delayed_message_needs_a_proof_too(reclaiming, target)
         skipped_messages_are_not_taken_for_copied(target, stack)
+        what_the_trash_restores_is_not_taken_for_copied(target)
+        a_group_that_began_late_resumes(target)
         a_purge_is_undone_from_a_copy_of_the_directory(target, binaries, stack)
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """A deleted topic outlives its leader, a node that missed the deletion, and the drain of a node.
 
 Example: tests/system/deleted_topics_test.py --bin build/release/apps
@@ -10,6 +10,7 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+from support import kafka_brokers  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster import Cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
@@ -33,6 +34,8 @@ def run(cluster: Cluster) -> None:
     until("the node that was away keeps its replicas", lambda: all(
         len(each["in_sync"]) == 3 for each in cluster.objects("topic", "describe", hidden)[0]["partitions"]))
     cluster.await_in_sync()
+    kafka_brokers.produce(cluster.kafka, "made-by-use", ["node 3 has started with a deleted topic, which holds nothing up"])
+    cluster.call("topic", "delete", "made-by-use", "--yes", "--permanent")
 
     cluster.call("node", "drain", "1", "--fewer-replicas")
     must("a drain moves the trash too",

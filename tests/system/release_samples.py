@@ -43,7 +43,6 @@ class Release:
     cluster_version: int
     format: int
     suffix: str = ""  # of its samples' names
-    is_standby: bool = False  # it has no deleted topics
 
     @property
     def versions(self) -> tuple[int, int]:
@@ -166,7 +165,7 @@ def check_features_of_0_3(at: Listeners, release: Release) -> None:
     cli = at.cli
     trash = {(each["topic"], each["cause"], each["messages"]) for each in cli.objects("trash", "list")}
     must("the purged messages are in the trash", ("returns", "purge", len(PURGED)) in trash, trash)
-    must("and so is the deleted topic", ("drafts", "topic-deleted", 1) in trash or release.is_standby, trash)
+    must("and so is the deleted topic", ("drafts", "topic-deleted", 1) in trash, trash)
     prices = kafka_brokers.values_of(kafka_brokers.read_partition(at.kafka, "prices"))
     must("the compacted topic has its last value", prices == [(2, TABLE[-1])] and removed_by_compaction(cli, "prices") == 2,
          prices)
@@ -196,7 +195,7 @@ def consume_sample(at: Listeners, release: Release) -> None:
         must("the stream has its message", first == b"opening balance", first)
     if not release.has_trash:
         return
-    for topic, group, lines in TRASHED[:1] if release.is_standby else TRASHED:
+    for topic, group, lines in TRASHED:
         at.cli.call("trash", "restore", topic)
         must(f"{topic} comes back from the trash", (found := drain(topic, group)) == lines, found)
     transactional_producer(at)  # it rolls back what its predecessor has left open

@@ -68,6 +68,23 @@ def until_has_the_settings_of_that_time(binaries: pathlib.Path, work: pathlib.Pa
         must("a grant that was withdrawn earlier stays withdrawn", shop["grants"] == ["publish *"], shop)
 
 
+def until_does_not_compact_in_doubt(binaries: pathlib.Path, work: pathlib.Path) -> None:
+    with running(binaries, work / "data") as cli:
+        for topic in "ledger", "table":
+            cli.call("topic", "create", topic, "--compact")
+        cli.call("backup", "run", work / "archive")
+        cli.call("topic", "set", "ledger", "--no-compact")
+        cli.call("publish", "ledger", "--key", "account", lines=["one", "two"])
+        then = a_time_between_commands()
+        cli.call("topic", "delete", "ledger", "--yes")
+        cli.call("backup", "run", work / "archive")
+        status, said = cli.try_call("restore", work / "archive", "--into", work / "restored", "--until", then)
+        must("it names the doubt", status == 0 and "topic ledger" in said and "compaction" in said, said)
+    with running(binaries, work / "restored") as cli:
+        compacted = [each for each in ("ledger", "table") if "It is compacted" in cli.call("topic", "describe", each)]
+        must("only the unchanged topic is compacted", compacted == ["table"], compacted)
+
+
 def until_has_a_queue_that_no_backup_saw_outside_the_trash(binaries: pathlib.Path, work: pathlib.Path) -> None:
     def queues(cli: CommandLine) -> dict[tuple[str, str], object]:
         return {(vhost, each["name"]): (each["topic"], each["arguments"]) for vhost in ("/", "shop")
@@ -213,7 +230,7 @@ def until_has_auto_delete_queues_that_ended_later(binaries: pathlib.Path, work: 
 
     unroutable = {"x-dead-letter-exchange": "amq.direct"}
     names = "declared-again", "abandoned", "deleted"
-    with Node.within(binaries, work, listeners=["amqp"]) as node:
+    with Node.within(binaries, work, "--amqp.keep-expired=true", listeners=["amqp"]) as node:
         declare("declared-again", **unroutable)
         node.waybill.call("backup", "run", work / "archive")
         declare("abandoned", **unroutable)
@@ -261,7 +278,8 @@ def main() -> None:
     binaries = parse_bin(__doc__)
     for scene in (until_has_the_settings_of_that_time, until_has_a_queue_that_no_backup_saw_outside_the_trash,
                   until_has_the_queue_that_had_the_name, until_has_renamed_topics_and_names_a_missing_queue,
-                  until_has_auto_delete_queues_that_ended_later, until_passes_over_the_catalog_of_an_empty_node):
+                  until_has_auto_delete_queues_that_ended_later, until_passes_over_the_catalog_of_an_empty_node,
+                  until_does_not_compact_in_doubt):
         with work_folder() as work:
             scene(binaries, work)
         say(scene.__name__.replace("_", " "))

@@ -2,12 +2,12 @@
 """The archives that releases have written restore whole. A restored directory and a standby have the version of their
 source, so that neither finalizes an upgrade, nor undoes that.
 
-With --previous, a build of 0.3.0 reads what this one has backed up and restored before `waybill cluster finalize`.
+With --previous, a build of 0.3.0 reads what this one has backed up and restored before `waybill cluster finalize`,
+and is refused afterwards.
 
 Example: tests/system/restored_version_test.py --bin build/release/apps
 """
 import argparse
-import dataclasses
 import pathlib
 import shutil
 import signal
@@ -22,8 +22,6 @@ from restore_scene import now  # noqa: E402
 from support import programs  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster_up import Cluster  # noqa: E402
-
-STANDBY = dataclasses.replace(PREVIOUS, is_standby=True)
 
 
 def restore(binaries: pathlib.Path, archive: pathlib.Path, into: pathlib.Path, *options: str) -> pathlib.Path:
@@ -80,15 +78,29 @@ def backup_and_standby_follow_finalize(binaries: pathlib.Path, previous: pathlib
             at.cli.call("backup", "run", backups)
             at.cli.call("restore", "--from-cluster", f"127.0.0.1:{node.port}", "--into", standby)
 
+        def archive_versions() -> set[int]:
+            files = (each.read_bytes() for each in backups.glob("*/*"))
+            return {each[15] for each in files if each.startswith(b"WAYBILL ARCH")}
+
         follow()
+        must("the previous release can read the archive", archive_versions() == {1}, archive_versions())
         must("a standby has its source's format", format_of(standby) == PREVIOUS.format)
         if previous:
-            must_serve(previous, shutil.copytree(standby, work / "older-standby"), PREVIOUS.versions, STANDBY)
+            must_serve(previous, shutil.copytree(standby, work / "older-standby"), PREVIOUS.versions)
             must_serve(previous, restore(previous, backups, work / "older-restored"), PREVIOUS.versions)
         before = now()
         at.cli.call("cluster", "finalize")
         follow()
-    must_serve(binaries, standby, CURRENT.versions, STANDBY)
+        must("but not its later files", archive_versions() == {1, 2}, archive_versions())
+        if previous:
+            older = programs.CommandLine(previous, node.port)
+            for words, command in (
+                    ("too old", ("backup", "run", work / "refused")),
+                    ("too old", ("restore", "--from-cluster", f"127.0.0.1:{node.port}", "--into", work / "refused-standby")),
+                    ("newer release", ("restore", backups, "--into", work / "refused-restore"))):
+                status, said = older.try_call(*command)
+                must("the previous command is refused", status == 1 and words in programs.in_one_line(said), said)
+    must_serve(binaries, standby, CURRENT.versions)
     must_serve(binaries, restore(binaries, backups, work / "after"), CURRENT.versions)
     must_serve(previous or binaries, restore(binaries, backups, work / "before", "--until", before), PREVIOUS.versions)
     say("a backup and a standby follow their source through finalize")

@@ -87,6 +87,38 @@ def the_source_loses_messages(s: Scene) -> None:
     say("after a divergence the standby follows, and keeps the messages that the source has lost")
 
 
+def it_has_the_trash(s: Scene) -> None:
+    follow = standby(s, "with-trash")
+    topics = "earlier", "later", "returned", "emptied"
+    for topic in topics:
+        s.cli.call("topic", "create", topic, "--partitions", "1")
+        s.cli.call("group", "set", topic, "billing")
+        s.cli.call("publish", topic, lines=["first"])
+    for topic in "earlier", "returned", "emptied":
+        s.cli.call("topic", "delete", topic, "--yes")
+    s.cli.call(*follow)
+    s.cli.call("trash", "restore", "returned")
+    for topic in "later", "returned":
+        s.cli.call("publish", topic, lines=["second"])
+    s.cli.call("topic", "delete", "later", "--yes")
+    s.cli.call("trash", "empty", "emptied", "--yes")
+    report = s.cli.objects(*follow)[0]
+    must("it lacks nothing", report["caught_up"] and not report["exceptions"], report)
+    with s.serving(s.work / "with-trash") as spare:
+        trash = sorted(each["topic"] for each in spare.objects("trash", "list") if each["kind"] == "topic")
+        must("it has the source's trash", trash == ["earlier", "later"], trash)
+        must("and its topics", contents(spare) == contents(s.cli))
+        for topic in trash:
+            spare.call("trash", "restore", topic)
+        for topic, lines in ("earlier", ["first"]), ("later", ["first", "second"]), ("returned", ["first", "second"]):
+            found = spare.call("consume", topic, "--group", "billing", "--max", str(len(lines)), "--idle-exit", "20s").split()
+            must(f"{topic} has its messages", found == lines, found)
+    s.cli.call("topic", "delete", "returned", "--yes")
+    for topic in topics[:3]:
+        s.cli.call("trash", "empty", topic, "--yes")
+    say("a standby follows topics into the trash, and out of it")
+
+
 def it_follows(s: Scene) -> None:
     log = s.work / "standby.log"
     with open(log, "w") as notes:
@@ -97,7 +129,7 @@ def it_follows(s: Scene) -> None:
         until("it says that it has caught up", lambda: "Caught up" in log.read_text(), details=log.read_text)
         s.refused("Another `waybill restore`", *standby(s))
         kept = {place: each for place, each in contents(s.cli).items() if place[0] == "orders"}
-        s.cli.call("topic", "delete", "orders", "--yes")
+        s.cli.call("topic", "delete", "orders", "--yes", "--permanent")
         s.cli.call("topic", "create", "orders", "--partitions", "1")
         until("it notices the deletion", lambda: "orders.deleted-" in log.read_text(), details=log.read_text)
         seen: set[pathlib.Path] = set()
@@ -116,7 +148,7 @@ def it_follows(s: Scene) -> None:
     found = served(s)
     deleted = {("orders", number): found.pop((name, number)) for name, number in list(found) if ".deleted-" in name}
     must("the deleted topic is kept beside the new one", deleted == kept and found == contents(s.cli), (deleted, found))
-    say("with --follow it deletes what is settled, and keeps a deleted topic under another name")
+    say("with --follow it deletes what is settled, and keeps a permanently deleted topic under another name")
 
 
 def the_source_falls_silent(s: Scene) -> None:
@@ -159,6 +191,7 @@ def main() -> None:
         first_pass_is_killed(scene)
         a_gap_is_crossed(scene)
         the_source_loses_messages(scene)
+        it_has_the_trash(scene)
         it_follows(scene)
         the_source_falls_silent(scene)
         another_source_is_refused(scene)

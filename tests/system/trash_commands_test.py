@@ -61,7 +61,10 @@ def a_deleted_topic_comes_back(cli: CommandLine, node: Node, http: str) -> None:
     must("its group goes on where it was", take(cli, "old", 15) == NUMBERS[5:])
     cli.call("topic", "delete", "old", "--yes")
     cli.call("topic", "delete", "orders", "--yes")
-    must("empty topics do not go to the trash", not items(cli), items(cli))
+    found = sorted((each["topic"], each["messages"]) for each in items(cli))
+    must("topics without a backlog go to the trash too", found == [("old", 0), ("orders", 0)], found)
+    for topic in "old", "orders":
+        cli.call("trash", "empty", topic)
     say("a deleted topic comes back")
 
 
@@ -146,6 +149,40 @@ def a_queue_comes_back_as_a_queue(cli: CommandLine, amqp_port: int) -> None:
     say("a queue comes back as a queue")
 
 
+def bindings_come_back_or_are_named(cli: CommandLine, amqp_port: int) -> None:
+    def bound(queue: str) -> list[tuple[str, str]]:
+        return [(each["source"], each["routing_key"]) for each in cli.objects("amqp", "bindings") if each["destination"] == queue]
+
+    def restore_in_part(queue: str, *options: str) -> str:
+        status, said = cli.try_call("trash", "restore", queue, *options)
+        must("an incomplete restore fails", status == 1 and "Restored" in said, said)
+        return in_one_line(said)
+
+    for exchange in "renewed", "dropped":
+        cli.call("amqp", "declare", "exchange", exchange)
+    keys = [f"{number:0250}" for number in range(60)]  # more than the trash keeps
+    client = bare_amqp.Connection(amqp_port)
+    for queue, bindings in (("rebound", [("renewed", "eu"), ("dropped", "us")]), ("renamed", [("amq.direct", "eu")]),
+                            ("crowded", [("amq.direct", key) for key in keys])):
+        client.declare(queue)
+        for exchange, key in bindings:
+            client.call((50, 20), b"\0\0" + b"".join(map(bare_amqp.short, (queue, exchange, key))) + b"\0" + bare_amqp.sized(b""),
+                        (50, 21))
+        cli.call("publish", queue, "--body", "waiting")
+        cli.call("amqp", "delete", "queue", queue, "--yes")
+    client.close()
+    for exchange in "renewed", "dropped":
+        cli.call("amqp", "delete", "exchange", exchange, "--yes")
+    cli.call("amqp", "declare", "exchange", "renewed")
+    said = restore_in_part("rebound")
+    must("an exchange is found by its name", bound("rebound") == [("renewed", "eu")] and "'renewed'" not in said, said)
+    must("one that is gone is named", "'dropped' in vhost '/' with the key 'us'" in said, said)
+    must("so is what another name costs", "another name" in (said := restore_in_part("renamed", "--to", "spare")), said)
+    said = restore_in_part("crowded")
+    must("and what did not fit", f"lacks {len(keys) - len(bound('crowded'))} of its bindings" in said, said)
+    say("bindings come back, or are named")
+
+
 def a_target_is_in_the_same_virtual_host(cli: CommandLine) -> None:
     cli.call("amqp", "vhost", "create", "shop")
     for name, vhost in (("jobs", "shop"), ("spare-jobs", "shop"), ("spare-jobs", "/")):
@@ -190,6 +227,7 @@ def main() -> None:
             a_queue_comes_back_as_a_queue(cli, amqp_port)
             a_backup_has_the_trash(cli, binaries, work)
             items_of_partitions_come_back(cli, http)
+            bindings_come_back_or_are_named(cli, amqp_port)
             a_target_is_in_the_same_virtual_host(cli)
             grants_of_the_former_name_apply(cli, binaries, port)
             must("the books balance", cli.audit()[0] == 0)

@@ -98,9 +98,9 @@ private:
 
 } // namespace
 
-std::string archive_header() {
+std::string archive_header(archive_version version) {
   std::string bytes{header_magic};
-  byte_writer{bytes}.u32(archive_version);
+  byte_writer{bytes}.u32(static_cast<std::uint32_t>(version));
   return bytes;
 }
 
@@ -141,11 +141,13 @@ result<std::size_t> contents_size(std::string_view header, std::string_view trai
     return bad_file("is cut short: it has only " + std::to_string(file_bytes) + " bytes");
   if (!header.starts_with(header_magic))
     return bad_file("is damaged, or is not a file of a Waybill backup: its first bytes are wrong");
+  constexpr auto newest = static_cast<std::uint32_t>(archive_version::with_history);
   if (const auto version = byte_reader{header.substr(header_magic.size())}.u32();
-      version != archive_version)
-    return failure{ec::version_unsupported,
-                   "has format version " + std::to_string(version) + ", and this release reads " +
-                       std::to_string(archive_version) + ": use a newer release of Waybill"};
+      version == 0 || version > newest)
+    return failure{ec::version_unsupported, "has format version " + std::to_string(version) +
+                                                ", and this release reads up to " +
+                                                std::to_string(newest) +
+                                                ": use a newer release of Waybill"};
   if (!trailer.ends_with(trailer_magic))
     return bad_file("is cut short, or its end is damaged");
   const auto size = byte_reader{trailer}.u64();

@@ -10,7 +10,10 @@
 
 namespace waybill {
 
-inline constexpr std::uint32_t archive_version = 1;
+/// Of a file. The layout is the same, but release 0.3.0 reads only the first: it would drop what
+/// cluster version 12 stores.
+enum class archive_version : std::uint8_t { before_history = 1, with_history = 2 };
+
 inline constexpr std::size_t archive_header_bytes = 16, archive_trailer_bytes = 32;
 /// Bounds that a reader checks before it allocates. A section holds at least one whole entry.
 inline constexpr std::size_t section_bytes_max = 128u << 20;
@@ -62,7 +65,7 @@ struct file_contents {
   std::vector<archive_section> sections;
 };
 
-[[nodiscard]] std::string archive_header();
+[[nodiscard]] std::string archive_header(archive_version version);
 /// The table and the trailer, which follow the last section. Sets the digest.
 [[nodiscard]] std::string encode_contents(file_contents& contents);
 

@@ -11,7 +11,17 @@ namespace waybill {
 namespace {
 
 constexpr std::size_t rebuild_piece_bytes = 4u << 20;
-constexpr int trash_format = 4;
+constexpr int trash_format = 4, history_format = 5;
+
+/// The source's catalog, which tells its version, can lag behind its entries and checkpoints.
+template <class T>
+result<void> raise_format_for(store& data, const T& stored) {
+  if (data.format_version() < history_format && needs_format_5(stored))
+    return data.raise_format_to(history_format);
+  if (data.format_version() < trash_format && needs_format_4(stored))
+    return data.raise_format_to(trash_format);
+  return {};
+}
 
 } // namespace
 
@@ -96,10 +106,8 @@ result<void> replica_builder::apply(std::span<const entry> entries) {
 result<void> replica_builder::append(std::vector<entry> entries) {
   if (auto fits = check_continuity(entries); !fits || entries.empty())
     return fits;
-  // The source's catalog, which tells its version, can lag behind its entries.
-  if (data_.format_version() < trash_format &&
-      std::ranges::any_of(entries, [](const entry& e) { return needs_format_4(e); }))
-    if (auto raised = data_.raise_format_to(trash_format); !raised)
+  for (const auto& e : entries)
+    if (auto raised = raise_format_for(data_, e); !raised)
       return raised;
   write_set together;
   std::map<partition_id, epoch> newest;
@@ -116,9 +124,8 @@ result<void> replica_builder::append(std::vector<entry> entries) {
 
 result<void> replica_builder::begin_filling(partition_id partition, checkpoint up_to,
                                             dropped_books dropped) {
-  if (needs_format_4(up_to.state))
-    if (auto raised = data_.raise_format_to(trash_format); !raised)
-      return raised;
+  if (auto raised = raise_format_for(data_, up_to.state); !raised)
+    return raised;
   if (const auto written = up_to.state.at.written; written > data_.promised(partition))
     if (auto promised = data_.write({{}, {}, {{partition, written}}}); !promised)
       return promised;

@@ -2,7 +2,9 @@
 #include "apps/waybill/backup/archive_writer.hpp"
 
 #include "apps/waybill/backup/archive_reader.hpp"
+#include "storage/model/records_codec.hpp"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <fcntl.h>
@@ -166,12 +168,17 @@ result<void> base_writer::put_catalog(std::string_view bytes, wall_time read) {
 }
 
 result<void> base_writer::put_run(partition_id partition, const log_run& run,
-                                  std::span<const entry>, const shared_bytes& bytes) {
+                                  std::span<const entry> entries, const shared_bytes& bytes) {
+  if (version_ == archive_version::before_history &&
+      std::ranges::any_of(entries, [](const entry& e) { return needs_format_5(e); }))
+    raise_version();
   return put({section_kind::entries, partition, run}, bytes.view());
 }
 
-result<void> base_writer::begin_state(partition_id partition, const checkpoint&,
+result<void> base_writer::begin_state(partition_id partition, const checkpoint& state,
                                       const shared_bytes& bytes) {
+  if (needs_format_5(state.state))
+    raise_version();
   for (std::size_t done = 0; done < bytes.size(); done += checkpoint_part_bytes) {
     const auto kind = done == 0 ? section_kind::state_begin : section_kind::checkpoint;
     if (auto taken = put({kind, partition}, bytes.view().substr(done, checkpoint_part_bytes));
@@ -216,7 +223,7 @@ result<void> base_writer::begin_file() {
   if (!file_)
     return unwritable(temporary());
   written_ = flushed_ = 0;
-  return write(archive_header());
+  return write(archive_header(version_));
 }
 
 result<void> base_writer::write(std::string_view bytes) {
@@ -242,6 +249,9 @@ result<void> base_writer::finish_file(wall_time reached) {
   contents_.reached = reached;
   if (auto written = write(encode_contents(contents_)); !written)
     return written;
+  // The version may have risen since the file began.
+  if (::lseek(file_.get(), 0, SEEK_SET) != 0 || !write_all(file_, archive_header(version_)))
+    return unwritable(temporary());
   const auto path = folder_ / archive_file_name(contents_.self.number);
   if (::fsync(file_.get()) != 0 || ::rename(temporary().c_str(), path.c_str()) != 0)
     return unwritable(path);

@@ -52,6 +52,8 @@ public:
   [[nodiscard]] result<void> put_deletion(topic_id id, wall_time noticed);
   /// @param bytes as `encode_catalog` writes them
   [[nodiscard]] result<void> put_catalog(std::string_view bytes, wall_time read);
+  /// Holds from the unfinished file on. Entries and checkpoints that need it raise it themselves.
+  void raise_version() { version_ = archive_version::with_history; }
 
   result<void> put_run(partition_id partition, const log_run& run, std::span<const entry> entries,
                        const shared_bytes& bytes) override;
@@ -80,6 +82,7 @@ private:
   std::filesystem::path folder_;
   file_contents contents_; ///< of the file that is being written
   descriptor file_;
+  archive_version version_ = archive_version::before_history;
   std::uint64_t written_ = 0, flushed_ = 0; ///< bytes of `file_`
 };
 

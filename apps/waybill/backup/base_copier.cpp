@@ -2,6 +2,7 @@
 #include "apps/waybill/backup/base_copier.hpp"
 
 #include "actors/coordination/cluster_records.hpp"
+#include "actors/rules/cluster_version.hpp"
 
 #include <algorithm>
 
@@ -25,6 +26,12 @@ std::map<topic_id, std::string> names_by_id(const catalog_records& catalog) {
   return names;
 }
 
+std::uint32_t version_of(const catalog_records& catalog) {
+  const auto found = catalog.find(std::string{version_key});
+  const auto record = found == catalog.end() ? failure{} : parse_version_record(found->second);
+  return record ? record->version : unrecorded_cluster_version;
+}
+
 } // namespace
 
 base_copier::base_copier(cluster_source& source, std::filesystem::path folder,
@@ -40,7 +47,7 @@ base_copier::base_copier(cluster_source& source, std::filesystem::path folder,
 result<round_outcome> base_copier::copy_round(wall_time now, round_progress& progress) {
   round_ = {};
   current_ = {};
-  auto listing = source_.topics(cluster_source::trash::included);
+  auto listing = source_.topics();
   if (!listing) {
     if (const auto noted = unless_fatal("the topics cannot be listed", listing.error()); !noted)
       return noted.error();
@@ -124,6 +131,8 @@ result<void> base_copier::update_catalog(source_listing& listed, wall_time now) 
   is_catalog_fresh_ = static_cast<bool>(catalog);
   if (!catalog)
     return unless_fatal("the definitions of topics and users cannot be read", catalog.error());
+  if (version_of(*catalog) >= cluster_version_0_4)
+    writer_.raise_version();
   catalog_topics_ = names_by_id(*catalog);
   if (names_by_id(listed.topics) != catalog_topics_)
     reconcile(listed);
@@ -145,7 +154,7 @@ result<void> base_copier::update_catalog(source_listing& listed, wall_time now) 
 void base_copier::reconcile(source_listing& listing) {
   auto& listed = listing.topics;
   const auto first = names_by_id(listed);
-  if (auto again = source_.topics(cluster_source::trash::included))
+  if (auto again = source_.topics())
     listing = *std::move(again);
   std::erase_if(listed, [&](const source_topic& topic) {
     return !first.contains(topic.id) && !catalog_topics_.contains(topic.id);

@@ -2,6 +2,7 @@
 #include "apps/waybill/backup/cluster_source.hpp"
 
 #include "actors/coordination/cluster_records.hpp"
+#include "actors/rules/cluster_version.hpp"
 #include "net/client/ask.hpp"
 #include "net/client/client.hpp"
 #include "net/model/backups.hpp"
@@ -30,7 +31,7 @@ result<typename Request::answer> try_ask(client& cluster, Request request) {
 
 result<log_slice> fetch_log(client* cluster, const partition_ref& partition,
                             const log_position& after) {
-  return try_ask(*cluster, model::read_log_request{partition, after});
+  return try_ask(*cluster, model::read_log_request{partition, after, newest_cluster_version});
 }
 
 commit_listing commits_of(const std::vector<source_topic>& topics) {
@@ -91,10 +92,10 @@ static result<std::vector<source_topic>> source_topics_of(result<std::vector<top
 }
 
 /// Positions that two listings have in common were all there at one moment.
-result<source_listing> cluster_source::topics(trash deleted) {
+result<source_listing> cluster_source::topics() {
   std::vector<commit_listing> seen{last_cut_};
-  auto listed = list(deleted);
-  for (; listed; listed = list(deleted)) {
+  auto listed = list();
+  for (; listed; listed = list()) {
     auto commits = commits_of(*listed);
     if (commits == seen.back()) {
       last_cut_ = std::move(commits);
@@ -117,9 +118,7 @@ result<source_listing> cluster_source::topics(trash deleted) {
   return source_listing{*std::move(listed)};
 }
 
-result<std::vector<source_topic>> cluster_source::list(trash deleted) {
-  if (deleted == trash::left_out)
-    return source_topics_of(try_ask(cluster_, model::list_topics_request{}));
+result<std::vector<source_topic>> cluster_source::list() {
   try {
     return source_topics_of(cluster_.list_topics_with_trash());
   } catch (const client_error& error) {
@@ -128,7 +127,7 @@ result<std::vector<source_topic>> cluster_source::list(trash deleted) {
 }
 
 result<catalog_records> cluster_source::read_catalog(recorded_epochs* epochs) {
-  const auto bytes = try_ask(cluster_, model::read_catalog_request{});
+  const auto bytes = try_ask(cluster_, model::read_catalog_request{newest_cluster_version});
   if (!bytes)
     return bytes.error();
   auto catalog = decode_catalog(bytes->view());
@@ -169,7 +168,7 @@ result<log_slice> cluster_source::read_log(const partition_ref& partition,
 
 result<state_slice> cluster_source::read_state(const partition_ref& partition,
                                                const state_request& request) {
-  return try_ask(cluster_, model::read_state_request{partition, request});
+  return try_ask(cluster_, model::read_state_request{partition, request, newest_cluster_version});
 }
 
 std::string this_host() {

@@ -46,17 +46,16 @@ private:
 
 /// Calls block for at most the client's call timeout, and never throw. Only `read_log` needs one
 /// thread at a time. All @errors `not_allowed`: the grant `backup` is missing;
-/// `version_unsupported`: the cluster's version is below 10; and those of any administrative call.
+/// `version_unsupported`: the cluster is too old or too new; and those of any administrative call.
 class cluster_source final : public shipping_source {
 public:
   /// @param cluster outlives this
   explicit cluster_source(client& cluster) : cluster_{cluster} {}
 
-  enum class trash : std::uint8_t { left_out, included };
-  /// Every message that was committed before this call is at or before these positions, unless a
-  /// leader has just been replaced, or the node has not heard of a new topic. The catalog tells.
-  /// It calls `read_log`.
-  [[nodiscard]] result<source_listing> topics(trash deleted);
+  /// With those in the trash. Every message that was committed before this call is at or before
+  /// these positions, unless a leader has just been replaced, or the node has not heard of a new
+  /// topic. The catalog tells. It calls `read_log`.
+  [[nodiscard]] result<source_listing> topics();
   /// Needs the coordinator. Read it after `topics`, so that it has their records.
   /// @param epochs replaced on success; may be null
   [[nodiscard]] result<catalog_records> read_catalog(recorded_epochs* epochs = nullptr);
@@ -70,7 +69,7 @@ public:
                                  const state_request& request) override;
 
 private:
-  [[nodiscard]] result<std::vector<source_topic>> list(trash deleted);
+  [[nodiscard]] result<std::vector<source_topic>> list();
 
   client& cluster_;
   commit_listing last_cut_;

@@ -10,8 +10,7 @@
 //   target has confirmed everything up to it.
 // - The numbers say what the target has only if the source's log is still the same, which the last
 //   batch proves (`compare_last_batch`), and if no message has come back that the copy had passed
-//   over
-//   (`may_have_reopened_holes`).
+//   over (`may_have_reopened_holes`, `may_await_earlier_holes`).
 #pragma once
 
 #include "net/client/client.hpp"
@@ -39,8 +38,9 @@ struct job {
   return parent_of(counts, partition);
 }
 
-/// Part of all batch numbers from the moment when the group has lost messages unread. So the target
-/// remembers that it lacks some, even if the group is deleted.
+/// Part of all batch numbers from the moment when the copy has passed over messages, be it those
+/// before its group's start. So the target remembers that it lacks some, even if the group is
+/// deleted.
 inline constexpr std::uint64_t holes_flag = std::uint64_t{1} << 52;
 
 /// The offset behind the batch's last message.
@@ -53,17 +53,36 @@ inline constexpr std::uint64_t holes_flag = std::uint64_t{1} << 52;
   return group.skipped_ever + group.filtered + group.dropped_unread > 0;
 }
 
-/// What is known about the messages that a copy has passed over.
+/// What a run knows about the messages that it has passed over.
 struct hole_state {
   bool is_flagged = false;    ///< with `holes_flag`
-  std::uint64_t reopened = 0; ///< the group's count when the copy began
+  bool had_discarded = false; ///< the group, at some time during the run
+  std::uint64_t reopened = 0; ///< the group's count when the run began
+  message_offset floor{};     ///< the group's, likewise
 };
 
-/// Whether the group may be waiting for a message that the copy has passed over: it has gone back
+/// A new group has settled what the others had, without an ack or a discard.
+[[nodiscard]] inline hole_state holes_of(const group_partition_info& group) {
+  return {has_discarded(group) || group.floor.value > group.acked + group.rolled_back,
+          has_discarded(group), group.reopened, group.floor};
+}
+
+/// Whether the group may be waiting for a message that this run has passed over: it has gone back
 /// since, or it is another group of the same name.
 [[nodiscard]] inline bool may_have_reopened_holes(const group_partition_info& group,
                                                   const hole_state& known) {
-  return has_discarded(group) ? group.reopened != known.reopened : known.is_flagged;
+  return (known.is_flagged || has_discarded(group)) &&
+         (group.reopened != known.reopened || group.floor < known.floor ||
+          (known.had_discarded && !has_discarded(group)));
+}
+
+/// The same about earlier runs. A group that was created again has acknowledged nothing yet.
+/// @param highest of the target's batch numbers
+[[nodiscard]] inline bool may_await_earlier_holes(const group_partition_info& group,
+                                                  batch_number highest) {
+  if ((highest.value & holes_flag) != 0)
+    return group.reopened > 0 || group.acked == 0;
+  return group.reopened > 0 && has_discarded(group);
 }
 
 /// The target has all messages of a source partition that lie before `next`, and that the group had
@@ -115,8 +134,8 @@ struct copied_mark {
 
 [[nodiscard]] inline client_error went_back(const job& j, std::uint32_t partition) {
   return unproved(j, partition,
-                  "has messages that the group had skipped, and the group has since been moved "
-                  "back or created again");
+                  "has messages that the copy had passed over, and the group has since been moved "
+                  "back, restored or created again");
 }
 
 } // namespace waybill::cli::copying

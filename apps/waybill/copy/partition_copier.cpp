@@ -48,8 +48,9 @@ copy_counts& copy_counts::operator+=(const copy_counts& more) {
 partition_copier::partition_copier(const job& j, const group_partition_info& group,
                                    message_offset end, const partition_copier* parent)
     : job_{j}, parent_{parent}, partition_{group.partition},
-      end_at_start_{end}, log_{j, group.partition}, settled_ahead_{settled_above_floor(group, end)},
-      mark_{group.floor}, holes_{has_discarded(group), group.reopened} {}
+      end_at_start_{end}, log_{j, group.partition},
+      settled_ahead_{settled_above_floor(group, end)}, mark_{group.floor}, holes_{holes_of(group)} {
+}
 
 bool partition_copier::step() {
   try {
@@ -113,8 +114,10 @@ bool partition_copier::copy_page() {
   expect_same_log(page);
   stop_at_undecided(page);
   has_passed_over_ = !page.gone.empty();
-  for (const auto& gap : page.gone)
+  for (const auto& gap : page.gone) {
     unmarked_settled_ += gap.messages.end.value - gap.messages.first.value;
+    holes_.is_flagged = holes_.is_flagged || gap.messages.end > target_end_;
+  }
   auto reached = copied_mark{std::max(page.next, read_.next), read_.published};
   auto last = last_read_;
   if (!page.messages.empty()) {
@@ -169,7 +172,10 @@ partition_copier::routed partition_copier::route(std::vector<browsed_message> me
     const auto& last = lanes_.at(to).last;
     const bool is_in_target = each.offset < end_of(last);
     if (is_settled(each, is_in_target)) {
-      has_passed_over_ |= each.transaction != transaction_state::rolled_back;
+      const bool may_return = each.transaction != transaction_state::rolled_back;
+      has_passed_over_ = has_passed_over_ || may_return;
+      holes_.is_flagged =
+          holes_.is_flagged || (may_return && !is_in_target && !may_be_redriven(each));
       ++unmarked_settled_;
       continue;
     }
@@ -186,8 +192,9 @@ partition_copier::routed partition_copier::route(std::vector<browsed_message> me
     expect_in_target(to, each);
     ++unmarked_settled_; // most likely; it saves a resumed copy the calls of `is_settled`
   }
-  if (has_passed_over_ && !holes_.is_flagged)
-    holes_.is_flagged = has_discarded(log_.group());
+  if (has_passed_over_ && !holes_.had_discarded)
+    holes_.had_discarded = has_discarded(log_.group());
+  holes_.is_flagged = holes_.is_flagged || holes_.had_discarded;
   routed batches;
   for (auto& [to, its] : fresh) {
     const auto flag = holes_.is_flagged ? holes_flag : lanes_[to].last.number.value & holes_flag;
@@ -215,15 +222,27 @@ bool partition_copier::is_settled(const browsed_message& m, bool is_in_target) {
 void partition_copier::expect_in_target(std::uint32_t to, const browsed_message& m) {
   auto& proved = lanes_[to].proved;
   if (proved == proof::missing) {
-    const bool is_flagged = std::ranges::any_of(
-        lanes_, [](const lane& each) { return (each.last.number.value & holes_flag) != 0; });
-    const auto reopened = m.offset < resumed_at_.at(to) ? 0 : holes_.reopened;
-    if (may_have_reopened_holes(log_.group(), {is_flagged, reopened}))
+    const auto group = log_.group();
+    const auto highest =
+        std::ranges::max(lanes_, {}, [](const lane& each) { return each.last.number; }).last.number;
+    if (m.offset < resumed_at_.at(to)
+            ? may_await_earlier_holes(group, highest) && !is_in_last_batch(to, m)
+            : may_have_reopened_holes(group, holes_))
       throw went_back(job_, partition_);
     proved = compare_last_batch(to);
   }
   if (proved == proof::impossible && !log_.is_settled_for_group(m.offset))
     throw unproved(job_, partition_, "no longer has the messages that were copied last");
+}
+
+/// Then `compare_last_batch` decides about this message and all later ones, whatever holes the
+/// target has before them.
+bool partition_copier::is_in_last_batch(std::uint32_t to, const browsed_message& m) const {
+  const auto& last = lanes_[to].last;
+  if (last.messages == 0) // not confirmed yet, so the comparison waits
+    return true;
+  const auto found = log_.rebuild(last, to, source_log::batch_members::all);
+  return found && found->first <= m.offset;
 }
 
 /// Sends the target's last batch again. The node refuses other bytes under a known number, so its
@@ -241,11 +260,11 @@ partition_copier::proof partition_copier::compare_last_batch(std::uint32_t to) {
   }
   using enum source_log::batch_members;
   for (const auto members : {all, unsettled}) {
-    auto batch = log_.rebuild(last, to, members);
-    if (!batch)
+    auto found = log_.rebuild(last, to, members);
+    if (!found)
       continue;
     routed again;
-    again[to].push_back(*std::move(batch));
+    again[to].push_back(std::move(found->batch));
     if (send(std::move(again)))
       return proof::complete;
     (void)producer_->close(milliseconds{0}); // the refusal has ended it

@@ -63,6 +63,7 @@ private:
   [[nodiscard]] routed route(std::vector<browsed_message> messages);
   [[nodiscard]] bool is_settled(const browsed_message& m, bool is_in_target);
   void expect_in_target(std::uint32_t to, const browsed_message& m);
+  [[nodiscard]] bool is_in_last_batch(std::uint32_t to, const browsed_message& m) const;
   [[nodiscard]] proof compare_last_batch(std::uint32_t to);
   /// @returns false: the target has other bytes under one of the numbers
   [[nodiscard]] bool send(routed batches);

@@ -50,8 +50,8 @@ group_partition_info source_log::group() const {
   return *here;
 }
 
-std::optional<numbered_batch> source_log::rebuild(const last_batch& last, std::uint32_t to,
-                                                  batch_members members) const {
+std::optional<source_log::rebuilt_batch>
+source_log::rebuild(const last_batch& last, std::uint32_t to, batch_members members) const {
   const auto is_member = [&](const browsed_message& m) {
     if (target_of(m) != to || m.transaction == transaction_state::rolled_back ||
         m.transaction == transaction_state::undecided)
@@ -70,10 +70,11 @@ std::optional<numbered_batch> source_log::rebuild(const last_batch& last, std::u
         continue;
       if (batch.messages.empty() && after(each->offset) != end_of(last))
         return std::nullopt;
+      const auto offset = each->offset;
       batch.messages.push_back(outgoing(std::move(*each)));
       if (batch.messages.size() == last.messages) {
         std::ranges::reverse(batch.messages);
-        return batch;
+        return rebuilt_batch{std::move(batch), offset};
       }
     }
     if (page.first >= question.offset)

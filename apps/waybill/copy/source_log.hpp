@@ -22,10 +22,14 @@ public:
 
   /// The log does not say which messages the group had settled before they were read.
   enum class batch_members : std::uint8_t { all, unsettled };
+  struct rebuilt_batch {
+    numbered_batch batch;
+    message_offset first; ///< of its messages
+  };
   /// @param to the target's partition
   /// @returns none: the log has no such batch
-  [[nodiscard]] std::optional<numbered_batch> rebuild(const last_batch& last, std::uint32_t to,
-                                                      batch_members members) const;
+  [[nodiscard]] std::optional<rebuilt_batch> rebuild(const last_batch& last, std::uint32_t to,
+                                                     batch_members members) const;
 
 private:
   /// As in `group_standing`; empty: the message is gone, or was redriven for another group.

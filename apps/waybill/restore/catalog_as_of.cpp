@@ -95,9 +95,14 @@ private:
     for (const auto& [id, topic] : topics_.moved) {
       const auto& deletion = topic.record.deletion;
       const auto saved = amqp::parse_saved(deletion ? deletion->definitions : std::string{});
-      if (saved.queue && is_moved(*saved.queue) && take_queue(*saved.queue))
-        for (const auto& each : saved.bindings)
-          take_binding(amqp::sharded_key_of(each), to_text(each));
+      if (!saved.queue || !is_moved(*saved.queue) || !take_queue(*saved.queue))
+        continue;
+      for (const auto& each : saved.bindings)
+        take_binding(amqp::sharded_key_of(each), to_text(each));
+      if (saved.omitted != 0U)
+        found_.doubts.push_back("The " + amqp::named(*saved.queue) +
+                                " may lack bindings that did not fit into the trash: check them "
+                                "with `waybill amqp bindings`.");
     }
   }
 

@@ -166,6 +166,7 @@ definitions definitions::read(const store& data) {
   if (!found.unreadable.empty())
     throw client_error{{ec::damaged, "The standby's record of topic " + found.unreadable +
                                          " is damaged: give it an empty directory."}};
+  found.topics.merge(found.trash);
   found.deleted = std::move(expiries);
   return found;
 }
@@ -199,6 +200,12 @@ bool definitions::write(store& data, std::optional<wall_time> read_at) const {
   if (!changes.records.empty())
     require(data.write(changes));
   return has_changed;
+}
+
+std::size_t definitions::topics_in_use() const {
+  return static_cast<std::size_t>(std::ranges::count_if(topics, [this](const auto& each) {
+    return !each.second.record.deletion && !deleted.contains(each.first);
+  }));
 }
 
 std::vector<partition_id> definitions::partitions() const {

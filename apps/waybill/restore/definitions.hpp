@@ -20,10 +20,11 @@ std::vector<std::string> migrate_topics(record_map& records);
 /// Functions that read or write throw `client_error`.
 struct definitions {
   std::map<topic_id, known_topic> topics;
-  /// Deleted topics in the source's trash, under their names there. Only `parse` fills it.
+  /// Deleted topics in the source's trash, under their names there. Only `parse` fills it; those
+  /// that a directory has are among `topics`.
   std::map<topic_id, known_topic> trash;
   record_map amqp, security, kafka_groups;
-  /// Those of `topics` that the source of a standby has deleted, and when their data expires.
+  /// Those of `topics` that the source of a standby no longer has, and when their data expires.
   std::map<topic_id, wall_time> deleted;
   /// Of the source. The directory keeps it as its format, which a node starts from.
   std::uint32_t cluster_version = unrecorded_cluster_version;
@@ -40,6 +41,8 @@ struct definitions {
   /// @returns whether any record has changed
   bool write(store& data, std::optional<wall_time> read_at = std::nullopt) const;
 
+  /// Of `topics`, without those that are deleted or in the trash.
+  [[nodiscard]] std::size_t topics_in_use() const;
   [[nodiscard]] std::vector<partition_id> partitions() const;
   /// `TOPIC/NUMBER`; a topic that is not here is called by its id.
   [[nodiscard]] std::string name_of(partition_id partition) const;

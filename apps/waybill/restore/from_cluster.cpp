@@ -142,8 +142,7 @@ private:
   }
 
   [[nodiscard]] std::string caught_up_text() const {
-    const auto& catalog = standby_.catalog();
-    return "Caught up: " + counted(catalog.topics.size() - catalog.deleted.size(), "topic") +
+    return "Caught up: " + counted(standby_.catalog().topics_in_use(), "topic") +
            "; the standby has everything that the source had at " + iso_time(reached_) + ".";
   }
 

@@ -6,10 +6,10 @@
 namespace waybill::cli::restoring {
 
 result<definitions> follow_source(const definitions& own, definitions source, wall_time now,
-                                  const std::function<bool(const known_topic&)>& holds_messages) {
+                                  const std::function<bool(const known_topic&)>& is_worth_keeping) {
   const bool shares_topic = std::ranges::any_of(
       own.topics, [&source](const auto& each) { return source.topics.contains(each.first); });
-  if (!shares_topic && own.topics.size() - own.deleted.size() > 1) // empty ones have groups
+  if (!shares_topic && own.topics_in_use() > 1) // empty ones have groups
     return failure{ec::not_allowed,
                    "the source has none of the standby's topics, so it may be another cluster, or "
                    "have lost its data; to follow it anyway, use an empty directory"};
@@ -18,13 +18,18 @@ result<definitions> follow_source(const definitions& own, definitions source, wa
       raise_counts(theirs->second.record, counts_of(each.record)); // ZooKeeper may be set back
     const auto expiry = own.deleted.find(id);
     const bool is_news = expiry == own.deleted.end();
-    if (source.topics.contains(id) || (is_news ? !holds_messages(each) : expiry->second <= now))
+    if (source.topics.contains(id) || (is_news ? !is_worth_keeping(each) : expiry->second <= now))
       continue;
     // Without a common topic nothing says that this is still the same cluster.
     const auto expires = shares_topic ? now + deleted_topic_retention : wall_time::max();
     source.deleted[id] = is_news ? expires : expiry->second;
-    source.topics[id] = {is_news ? name_when_deleted(each) : each.name, each.record};
-    source.topics[id].record.renames += is_news ? 1 : 0; // over a standby that has stopped earlier
+    auto& kept = source.topics[id] = each;
+    if (!is_news)
+      continue;
+    if (const auto deletion = std::exchange(kept.record.deletion, std::nullopt))
+      kept.name = deletion->name;
+    kept.name = name_when_deleted(kept);
+    ++kept.record.renames; // over a standby that has stopped earlier
   }
   source.security.insert(own.security.begin(), own.security.end()); // a removal leaves a record
   return source;

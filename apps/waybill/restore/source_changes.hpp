@@ -7,15 +7,17 @@
 
 namespace waybill::cli::restoring {
 
-/// A topic that the source has deleted stays so long, under another name, if it holds anything.
+/// A topic that the source has neither in use nor in its trash may stay so long, under another
+/// name.
 inline constexpr std::chrono::hours deleted_topic_retention{24};
 
 /// The standby's definitions after it has read the source's. Topics that are no longer in the
 /// result are to be deleted.
-/// @param holds_messages whether the standby has unsettled messages or dead letters of a topic
+/// @param source with the deleted topics of its trash among `topics`
+/// @param is_worth_keeping asked about a topic that the source no longer has
 /// @errors `not_allowed`: the source looks like another cluster, or one that has lost everything
 [[nodiscard]] result<definitions>
 follow_source(const definitions& own, definitions source, wall_time now,
-              const std::function<bool(const known_topic&)>& holds_messages);
+              const std::function<bool(const known_topic&)>& is_worth_keeping);
 
 } // namespace waybill::cli::restoring

@@ -93,7 +93,7 @@ standby_round standby::follow(standby_source& source, catalog_read catalog) {
   if (served.size() != own_.topics.size() - own_.deleted.size() ||
       catalog == catalog_read::always ||
       std::ranges::any_of(*listed, [this](const source_topic& each) {
-        return !is_live(each.id) ||
+        return !is_live(each.id) || each.name != own_.topics.at(each.id).name ||
                each.partitions.size() > own_.topics.at(each.id).record.partitions;
       })) {
     follow_catalog(source, *listed);
@@ -123,6 +123,26 @@ bool standby::holds_messages(const known_topic& topic) {
   return false;
 }
 
+/// Of the standby's trash, what the source proves to have deleted for good. It may also have lost
+/// a topic. Release 0.3.0 keeps a topic for a day in either case.
+result<std::set<topic_id>> standby::emptied_from_trash(standby_source& source,
+                                                       const definitions& theirs) const {
+  std::set<topic_id> emptied;
+  for (const auto& [id, each] : own_.topics) {
+    if (!each.record.deletion || theirs.topics.contains(id) ||
+        theirs.cluster_version < cluster_version_0_4)
+      continue;
+    const auto slice = source.read_log({each.name, {id, 0}}, {});
+    if (!slice && slice.error().code == ec::unknown_topic)
+      emptied.insert(id);
+    else if (slice || slice.error().code != ec::not_found)
+      return failure{ec::overloaded, "it is not known yet whether topic " +
+                                         each.record.deletion->name +
+                                         " has left the source's trash"};
+  }
+  return emptied;
+}
+
 void standby::follow_catalog(standby_source& source, const std::vector<source_topic>& listed) {
   auto records = source.read_catalog();
   if (!records) {
@@ -139,14 +159,22 @@ void standby::follow_catalog(standby_source& source, const std::vector<source_to
     round_.stale_catalog = "the source's record of topic " + theirs.unreadable + " is damaged";
     return;
   }
+  theirs.topics.merge(theirs.trash);
   // Nodes go on serving while they write back what ZooKeeper has lost.
   for (const auto& each : listed)
     if (is_live(each.id) && !theirs.topics.contains(each.id)) {
       round_.stale_catalog = "the source's coordinator has no record of topic " + each.name;
       return;
     }
-  auto next = value_of(follow_source(own_, std::move(theirs), this_moment(),
-                                     [this](const known_topic& t) { return holds_messages(t); }));
+  const auto emptied = emptied_from_trash(source, theirs);
+  if (!emptied) {
+    round_.stale_catalog = emptied.error().detail;
+    return;
+  }
+  auto next = value_of(
+      follow_source(own_, std::move(theirs), this_moment(), [this, &emptied](const known_topic& t) {
+        return !emptied->contains(t.record.id) && holds_messages(t);
+      }));
   try {
     take_catalog(std::move(next));
     taken_ = *std::move(records);
@@ -165,8 +193,14 @@ void standby::take_catalog(definitions next) {
       into_.open(id);
   round_.has_changed = next.write(into_.data(), this_moment());
   const auto before = std::exchange(own_, std::move(next));
-  round_.has_changed_topics =
-      before.deleted != own_.deleted || before.partitions() != own_.partitions();
+  round_.has_changed_topics = before.deleted != own_.deleted ||
+                              before.partitions() != own_.partitions() ||
+                              before.topics_in_use() != own_.topics_in_use();
+  for (const auto& [id, each] : own_.topics)
+    if (const auto was = before.topics.find(id);
+        each.record.deletion && was != before.topics.end() && !was->second.record.deletion)
+      on_.note("The source has deleted topic " + each.record.deletion->name +
+               ". It is in the standby's trash too.");
   for (const auto& [id, expires] : own_.deleted)
     if (!before.deleted.contains(id))
       on_.note("The source has deleted topic " + before.topics.at(id).name + ". It is kept as " +

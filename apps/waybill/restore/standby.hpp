@@ -48,6 +48,8 @@ private:
   void open_replicas();
   [[nodiscard]] bool is_live(topic_id id) const;
   [[nodiscard]] bool holds_messages(const known_topic& topic);
+  [[nodiscard]] result<std::set<topic_id>> emptied_from_trash(standby_source& source,
+                                                              const definitions& theirs) const;
   void follow_catalog(standby_source& source, const std::vector<source_topic>& listed);
   void take_catalog(definitions next);
   void follow_topic(standby_source& source, const source_topic& topic);

@@ -37,7 +37,7 @@ bool standby_source::call(std::function<void()> request) {
 }
 
 result<source_listing> standby_source::topics() {
-  if (!call([this] { topics_.emplace(cluster_.topics(cluster_source::trash::left_out)); }))
+  if (!call([this] { topics_.emplace(cluster_.topics()); }))
     return interrupted_call();
   return *std::exchange(topics_, std::nullopt);
 }

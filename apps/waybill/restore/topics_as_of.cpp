@@ -4,6 +4,7 @@
 #include "actors/metadata/rows.hpp"
 #include "net/admin/text.hpp"
 #include "storage/amqp/saved_queue.hpp"
+#include "storage/model/topic_settings.hpp"
 #include "storage/model/trash.hpp"
 
 namespace waybill::cli::restoring {
@@ -70,6 +71,8 @@ void save_queue_of(topic_id id, const catalog_records& records, topic_deletion& 
       saved.queue = *queue;
     else if (const auto* const binding = std::get_if<amqp::binding_record>(&record))
       saved.bindings.push_back(*binding);
+    else if (const auto* const exchange = std::get_if<amqp::exchange_record>(&record))
+      saved.exchanges[exchange->id] = exchange->name;
   }
   if (!saved.queue)
     return;
@@ -77,7 +80,7 @@ void save_queue_of(topic_id id, const catalog_records& records, topic_deletion& 
                 [id = saved.queue->id](const auto& each) { return each.destination != id; });
   to.queue = saved.queue->name;
   to.vhost = saved.queue->vhost;
-  to.definitions = amqp::saved_text(*saved.queue, saved.bindings);
+  to.definitions = amqp::saved_text(saved);
 }
 
 class topic_dating {
@@ -134,15 +137,34 @@ private:
     const auto& name = earlier && !earlier->is_in_trash ? earlier->name : later.name;
     auto record = earlier ? earlier->record : later.record;
     record.deletion.reset();
-    const auto assumed = record.retention;
-    record.retention = metadata::deleting_least(record.retention, later.record.retention);
-    if (later.record.revision != 0)
-      record.retention = metadata::deleting_least(record.retention, {.trash = assumed.trash});
-    if (record.retention != assumed || record.retention != later.record.retention)
-      found_.doubts.push_back("The retention of topic " + admin::printable(name, 128) +
-                              " was changed around that time. It has the settings that delete "
-                              "least: check them with `waybill topic describe`.");
+    take_safest_settings(name, record, later.record);
     return {name, record, to_text(record), false, evidence_of(earlier, later)};
+  }
+
+  /// Between two revisions a topic may also have been without its maxima and its compaction.
+  void take_safest_settings(const std::string& name, topic_record& record,
+                            const topic_record& later) {
+    const waybill::topic_settings before{record.retention, record.kafka};
+    const waybill::topic_settings after{later.retention, later.kafka};
+    auto safest = deleting_least(before, after);
+    if (later.revision != 0) {
+      auto between = usual_settings(safest.kafka.form);
+      for (const auto* const key : {topic_keys::trash, topic_keys::history})
+        put_setting(between, key, setting_text(safest, key));
+      safest = deleting_least(safest, between);
+    }
+    if (safest.kafka.form != before.kafka.form)
+      changes_.needs_later_version = true;
+    if (const bool was_compacted = is_compacted(before.kafka) || is_compacted(after.kafka);
+        lets_more_go(safest, before) || lets_more_go(safest, after) ||
+        was_compacted != is_compacted(safest.kafka))
+      found_.doubts.push_back(
+          std::string{was_compacted ? "The compaction or retention" : "The retention"} +
+          " of topic " + admin::printable(name, 128) +
+          " was changed around that time. It has the settings that delete least: check them with "
+          "`waybill topic describe`.");
+    record.retention = safest.retention;
+    record.kafka = std::move(safest.kafka);
   }
 
   void put_in_use(const catalog_topic& topic) {

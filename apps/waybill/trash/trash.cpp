@@ -109,8 +109,10 @@ status restore_trash(context& c, restore_request request) {
   std::string text;
   for (const auto& each : report.items)
     text += outcome_text(each, request);
+  for (const auto& each : report.missing)
+    text += paragraph(printable(each, 2'000));
   answer(c, json_of(report), text + (report.dry_run ? "Nothing was changed.\n" : ""));
-  return report.refused == 0 ? status::done : status::failed;
+  return report.refused == 0 && report.missing.empty() ? status::done : status::failed;
 }
 
 status empty_trash(context& c, const trash_options& s) {
@@ -198,7 +200,8 @@ void add_trash_commands(command_spec& app, context& c) {
   add_arguments(*back, restore_arguments(*s));
   back->footer(
       "Without --group and --item, it restores all that the topic's groups have lost. If there is "
-      "nothing of that kind, it restores the topic of that name that was deleted last.\n"
+      "nothing of that kind, it restores the topic of that name that was deleted last. The exit "
+      "status is 1 if anything has not come back, such as a queue's binding.\n"
       "Examples: waybill trash restore orders --dry-run\n"
       "          waybill trash restore orders --group billing\n"
       "          waybill trash restore orders --item 0-17 --to late-orders");

@@ -110,8 +110,10 @@ std::string_view reason_of(const dead_letter& letter, const queue_terms& in) {
     return "filter";
   if (letter.why == failed_because::overflow)
     return "maxlen";
-  return letter.reason == rejected_reason || letter.attempts < in.attempts ? "rejected"
-                                                                           : "delivery_limit";
+  return letter.reason == rejected_reason || letter.reason == kept_rejected_reason ||
+                 letter.attempts < in.attempts
+             ? "rejected"
+             : "delivery_limit";
 }
 
 bool predates_exchange(const dead_letter& letter, const queue_record& in) {

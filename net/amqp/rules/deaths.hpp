@@ -6,8 +6,11 @@
 
 namespace waybill::amqp {
 
-/// The reason that a client's reject gives to a dead letter.
-inline constexpr std::string_view rejected_reason = "rejected by an AMQP client";
+/// The reason that a client's reject gives to a dead letter. Without a dead-letter exchange, the
+/// letter goes to the trash.
+inline constexpr std::string_view rejected_reason = "rejected by an AMQP client, without requeue";
+/// The same before cluster version 12. Such a letter stays, also after the upgrade.
+inline constexpr std::string_view kept_rejected_reason = "rejected by an AMQP client";
 
 /// `rejected`, `expired`, `filter` or `delivery_limit`.
 [[nodiscard]] std::string_view reason_of(const dead_letter& letter, const queue_terms& in);

@@ -91,9 +91,10 @@ def queues_name_their_drops(node: Node, channel: Channel) -> None:
     with drops(node, {"overflow": 1}):
         for body in "123":
             channel.basic_publish("", "own", body)
-    with drops(node, {"queue-deleted": 2}):
+    with drops(node, {"rejected": 1}):
         next_message(channel, "own")
         channel.basic_reject(next_message(channel, "own")[0].delivery_tag, requeue=False)
+    with drops(node, {"queue-deleted": 1}):
         channel.queue_delete("own", if_empty=True)
     channel.queue_declare("in-memory", exclusive=True)
     with drops(node, {"rejected": 1}):
@@ -101,10 +102,12 @@ def queues_name_their_drops(node: Node, channel: Channel) -> None:
         channel.basic_reject(next_message(channel, "in-memory")[0].delivery_tag, requeue=False)
     with drops(node, {"expired": 1}):
         channel.basic_publish("", "left", "x", pika.BasicProperties(expiration="1"))
+    channel.queue_declare("once", arguments={"x-delivery-limit": 0})
     with drops(node, {"dead-letters-purged": 1}):
-        channel.basic_reject(next_message(channel, "middle")[0].delivery_tag, requeue=False)
-        until("it is a dead letter", lambda: letters_of(node, "middle"))
-        node.waybill.call("dlq", "purge", "middle", "--group", "queue", "--all", "--yes")
+        channel.basic_publish("", "once", "x")
+        channel.basic_reject(next_message(channel, "once")[0].delivery_tag)
+        until("it is a dead letter", lambda: letters_of(node, "once"))
+        node.waybill.call("dlq", "purge", "once", "--group", "queue", "--all", "--yes")
 
 
 def topics_name_their_drops(node: Node, _channel: Channel) -> None:

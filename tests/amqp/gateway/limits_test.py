@@ -255,7 +255,7 @@ def what_fits_a_prefetch_is_not_dropped(node: Node, connection: Any) -> None:
 def if_empty_protects_what_others_need(node: Node, connection: Any) -> None:
     channel = confirming(connection)
     declare(channel, "theirs")
-    declare(channel, "rejected")
+    declare(channel, "rejected", delivery_limit=0)
     declare(channel, "owed", dead_letter_exchange="missing")
     for queue in "theirs", "rejected", "owed":
         nacked(channel, queue, "x")
@@ -263,7 +263,7 @@ def if_empty_protects_what_others_need(node: Node, connection: Any) -> None:
     with connect(node.amqp) as stranger:
         theirs = stranger.channel()
         next_message(theirs, "theirs")
-        theirs.basic_reject(next_message(theirs, "rejected")[0].delivery_tag, requeue=False)
+        theirs.basic_reject(next_message(theirs, "rejected")[0].delivery_tag)
         until("it is a dead letter", lambda: letters_of(node, "rejected"))
         for queue in "theirs", "rejected", "owed":
             with refused(connection, 406, "not empty") as other:

@@ -43,9 +43,9 @@ def a_group_is_not_taken_for_a_queue(node: Node, connection: Any) -> None:
 
 def no_queue_goes_with_what_others_need(node: Node, connection: Any) -> None:
     channel = confirming(connection)
-    channel.queue_declare("buried")
+    channel.queue_declare("buried", arguments={"x-delivery-limit": 0})
     channel.basic_publish("", "buried", "x")
-    channel.basic_reject(next_message(channel, "buried")[0].delivery_tag, requeue=False)
+    channel.basic_reject(next_message(channel, "buried")[0].delivery_tag)
     until("it is a dead letter", lambda: letters_of(node, "buried"))
     with connect(node.amqp) as stranger, refused(stranger, 406, "not empty") as other:
         other.queue_delete("buried", if_empty=True)
@@ -120,14 +120,14 @@ def a_responder_may_look_for_its_asker(node: Node, connection: Any) -> None:
 
 def only_the_node_says_where_a_message_stood(node: Node, connection: Any) -> None:
     channel = confirming(connection)
-    channel.queue_declare("placed")
+    channel.queue_declare("placed", arguments={"x-delivery-limit": 0})
     for _ in range(2):
         channel.basic_publish("", "placed", "x", pika.BasicProperties(headers={"waybill-log": "forged", "waybill-place": 7}))
     deliveries = channel.consume("placed", arguments={"x-waybill-place": True})
     first, (delivery, second, _) = next(deliveries)[1].headers, next(deliveries)
     must("they have the node's places", first["waybill-log"] == second.headers["waybill-log"] != "forged"
          and (first["waybill-place"], second.headers["waybill-place"]) == (0, 1), first)
-    channel.basic_reject(delivery.delivery_tag, requeue=False)
+    channel.basic_reject(delivery.delivery_tag)
     until("it is a dead letter", lambda: letters_of(node, "placed"))
     node.waybill.call("dlq", "redrive", "placed", "--group", "queue", "--all")
     must("a redrive keeps the place", next(deliveries)[1].headers == second.headers)
@@ -182,7 +182,7 @@ def a_queue_that_is_declared_during_its_cleanup_stays(node: Node, connection: An
 
 def the_largest_messages_survive_their_deaths(node: Node, connection: Any) -> None:
     channel = confirming(connection)
-    channel.queue_declare("large-failed")
+    channel.queue_declare("large-failed", arguments={"x-delivery-limit": 0})
     channel.queue_declare("large", arguments=dead_letters_to("large-failed"))
     for body, header in (b"x" * (2**20 - 100), ""), (b"", "h" * 130_950):
         channel.basic_publish("", "large", body, pika.BasicProperties(headers={"own": header}))
@@ -195,7 +195,7 @@ def the_largest_messages_survive_their_deaths(node: Node, connection: Any) -> No
     channel.queue_declare("large-copied", arguments={"x-dead-letter-exchange": "large-letters"})
     channel.basic_publish("", "large-copied", b"x" * (2**20 - 2_200), copies)
     for queue in "large-copied", "large-failed":
-        channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=False)
+        channel.basic_reject(next_message(channel, queue)[0].delivery_tag, requeue=queue == "large-failed")
     until("it is a dead letter again", lambda: letters_of(node, "large-failed"))
     node.waybill.call("dlq", "redrive", "large-failed", "--group", "queue", "--all", "--to", "large")
     must("it can be redriven to another queue", len(next_message(channel, "large", True)[2]) == 2**20 - 2_200)

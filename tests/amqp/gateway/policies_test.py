@@ -251,10 +251,10 @@ def a_queue_in_memory_follows_its_policy_at_once(node: Node, channel: Channel) -
 def earlier_rejections_are_not_forwarded(node: Node, channel: Channel) -> None:
     def reject(body: str) -> None:
         publish(channel, "rejecting", body)
-        channel.basic_reject(next_message(channel, "rejecting")[0].delivery_tag, requeue=False)
+        channel.basic_reject(next_message(channel, "rejecting")[0].delivery_tag)  # its only attempt
 
-    for queue in "rejecting", "retries":
-        channel.queue_declare(queue)
+    channel.queue_declare("rejecting", arguments={"x-delivery-limit": 0})
+    channel.queue_declare("retries")
     for waiting in 1, 2:
         reject("x")
         until("it is a dead letter", lambda: len(letters_of(node, "rejecting")) == waiting)

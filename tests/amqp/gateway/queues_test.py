@@ -133,16 +133,32 @@ def dead_letters_go_round_a_retry_queue(node: Node, connection: Any) -> None:
 
 def what_expires_is_counted(node: Node, connection: Any) -> None:
     channel = confirming(connection)
-    channel.queue_declare("brief")
-    channel.basic_publish("", "brief", "rejected")
-    channel.basic_reject(next_message(channel, "brief")[0].delivery_tag, requeue=False)
+    channel.queue_declare("brief", arguments={"x-delivery-limit": 0})
+    channel.basic_publish("", "brief", "poison")
+    channel.basic_reject(next_message(channel, "brief")[0].delivery_tag)
     channel.basic_publish("", "brief", "expired", pika.BasicProperties(expiration="1"))
 
     def books() -> Any:
         return node.waybill.audit()[1]["brief", 0]["groups"][0]
     until("the books have it as expired, and gone", lambda: (books()["expired"], books()["purged"]) == (1, 1))
     must("the books say so", "(1 had expired)" in " ".join(node.waybill.try_call("audit", "brief")[1].split()))
-    must("the rejected one stays", len(letters_of(node, "brief")) == 1)
+    must("the one without attempts stays", len(letters_of(node, "brief")) == 1)
+
+
+def what_is_rejected_goes_to_the_trash(node: Node, connection: Any) -> None:
+    def trash() -> set[tuple[str, int]]:
+        items = node.waybill.objects("trash", "list", "unwanted")
+        return {(each["cause"], sum(item["dead_letters"] for item in items)) for each in items}
+    channel = confirming(connection)
+    channel.queue_declare("unwanted", arguments={"x-delivery-limit": 0})
+    for body, refuse, requeue in (("poison", channel.basic_reject, True), ("a", channel.basic_reject, False),
+                                  ("b", channel.basic_nack, False)):
+        channel.basic_publish("", "unwanted", body)
+        refuse(next_message(channel, "unwanted")[0].delivery_tag, requeue=requeue)
+    until("both are in the trash", lambda: trash() == {("rejected", 2)}, details=trash)
+    must("the one without attempts stays", len(letters_of(node, "unwanted")) == 1)
+    node.waybill.call("trash", "restore", "unwanted")
+    must("a restore delivers them again", sorted(bodies_of(channel, "unwanted")) == ["a", "b"])
     channel.exchange_declare("later", "x-delayed-message", arguments={"x-delayed-type": "fanout"})
     channel.queue_bind("brief", "later")
     for body, delay in ("in an hour", 3_600_000), ("soon", 50):
@@ -249,15 +265,18 @@ def the_settings_change_nack_and_expiry(node: Node) -> None:
         for _ in range(3):
             channel.basic_nack(next_message(channel, "jobs")[0].delivery_tag)
         channel.basic_reject(next_message(channel, "jobs")[0].delivery_tag)
+        channel.basic_publish("", "jobs", "unwanted")
+        channel.basic_reject(next_message(channel, "jobs")[0].delivery_tag, requeue=False)
         channel.basic_publish("", "jobs", "y", pika.BasicProperties(expiration="1"))
-        until("a reject counts, and the expired one stays", lambda: len(letters_of(node, "jobs")) == 2)
+        until("a reject counts, and the unwanted and the expired one stay", lambda: len(letters_of(node, "jobs")) == 3)
 
 
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, amqp_node(binaries, pathlib.Path(folder)) as node:
         for scene in (topics_are_open_to_both_sides, attempts_end_in_a_dead_letter, a_client_that_vanishes_counts_an_attempt,
-                      dead_letters_go_round_a_retry_queue, what_expires_is_counted, queues_go_only_as_their_owner_said,
+                      dead_letters_go_round_a_retry_queue, what_expires_is_counted, what_is_rejected_goes_to_the_trash,
+                      queues_go_only_as_their_owner_said,
                       a_transaction_takes_effect_at_its_commit, prefetch_follows_at_once, gathered_acks_reach_their_queues):
             with connect(node.amqp) as connection:
                 scene(node, connection)

@@ -128,7 +128,7 @@ def queues_have_their_names(node: Node, topic: str) -> None:
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder:
-        node = Node.within(binaries, pathlib.Path(folder), listeners=["amqp", "http"])
+        node = Node.within(binaries, pathlib.Path(folder), "--amqp.keep-expired=true", listeners=["amqp", "http"])
         with node:
             topic = reject_two_messages(node)
             for case in (messages_have_fields, an_export_restores_the_message, filters_find_the_fields,

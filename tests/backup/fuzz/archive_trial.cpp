@@ -82,7 +82,7 @@ std::vector<entry> chain_of(std::size_t count, std::string_view body) {
 }
 
 std::string archive_seed() {
-  auto file = archive_header();
+  auto file = archive_header(archive_version::with_history);
   file_contents contents{
       {"base", 1}, {}, wall_time{milliseconds{9}}, wall_time{milliseconds{8}}, {}};
   const auto add = [&](archive_section section, std::string_view bytes) {

@@ -19,10 +19,10 @@ const itemsOf = (topic: string): Promise<Item[]> =>
 
 const stateOf = ({ item, messages, dead_letters }: Item) => `${item} ${messages} ${dead_letters}`;
 
-/** @throws Refusal */
-export async function restore({ topic, item }: Item, to?: string): Promise<number> {
+/** `missing` has a sentence for each thing that has not come back. @throws Refusal */
+export async function restore({ topic, item }: Item, to?: string): Promise<{ messages: number; missing: string[] }> {
   const done = await send("post", "/v1/topics/{topic}/trash/restore", { topic }, { item, to });
-  return done.restored + done.dead_letters;
+  return { messages: done.restored + done.dead_letters, missing: done.missing };
 }
 
 /** Does the work, and offers to undo it if it has added items with such a cause to the topic’s trash. */
@@ -40,11 +40,14 @@ export function UndoBar() {
   if (!shown) return null;
   const undo = async () => {
     let messages = 0;
+    const missing: string[] = [];
     for (const [done, each] of shown.items.entries()) {
-      messages += await restore(each);
+      const back = await restore(each);
+      messages += back.messages;
+      missing.push(...back.missing);
       offer.set({ ...shown, items: shown.items.slice(done + 1) });
     }
-    offer.set({ words: `Undone: ${counted(messages, "message")} restored.`, items: [] });
+    offer.set({ words: [`Undone: ${counted(messages, "message")} restored.`, ...missing].join(" "), items: [] });
   };
   return (
     <aside class="card" aria-label="Undo">

@@ -19,8 +19,10 @@ const shownMost = 200;
 function Choices({ row, changed }: { row: Row; changed: (words: string) => void }) {
   const { topic, item, partition, group } = row;
   const mayNot = whyNot("manage", { topic });
-  const bringBack = async ({ to }: Entered) =>
-    changed(`Item ${item} of ${topic}: ${counted(await restore(row, to), "message")} restored.`);
+  const bringBack = async ({ to }: Entered) => {
+    const { messages, missing } = await restore(row, to);
+    changed([`Item ${item} of ${topic}: ${counted(messages, "message")} restored.`, ...missing].join(" "));
+  };
   const empty = async ({ confirm }: Entered) => {
     const { emptied } = await send("delete", "/v1/topics/{topic}/trash", { topic, confirm });
     changed(`${counted(emptied, "item")} of ${topic} permanently deleted.`);
