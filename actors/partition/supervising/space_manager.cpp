@@ -110,6 +110,8 @@ void space_manager::look() {
   for (const auto& each : topics)
     if (std::ranges::find(leaving, each.id, &departure::id) == leaving.end())
       trash.push_back(usage_of(each));
+  for (const auto& each : node.data->refused_history())
+    cut_history(each.partition, each.history_end);
   if (is_plan_due(disk, trash)) {
     const auto journal = node.data->usage();
     const auto plan = plan_space(journal, trash, node.bounds, disk);
