@@ -65,7 +65,7 @@ constexpr bool is_known(connection_detail x) { return x <= connection_detail::am
 constexpr bool is_known(failed_because x) {
   return x >= failed_because::nack && x <= failed_because::overflow;
 }
-constexpr bool is_known(discard_cause x) { return x <= discard_cause::unverified_commit; }
+constexpr bool is_known(discard_cause x) { return x <= discard_cause::rejected; }
 constexpr bool is_known(trash_exit x) { return x <= trash_exit::replaced; }
 constexpr bool is_known(trash_request::kind x) { return x <= trash_request::kind::cut_history; }
 constexpr bool is_known(group_kind x) { return x <= group_kind::offsets; }

@@ -50,7 +50,8 @@ bool is_restored_in_place(const trash_label& label) {
   using enum discard_cause;
   const auto cause = label.terms.cause;
   return !label.group.empty() && cause != delete_records && cause != retention &&
-         cause != time_to_live && cause != length_limit && cause != filter;
+         cause != time_to_live && cause != length_limit && cause != filter &&
+         cause != rejected;
 }
 
 trash_item trash_list::item::snapshot() const {
