@@ -28,8 +28,8 @@ void add_amqp(std::vector<option>& to) {
       [](auto& in) -> auto& { return in.amqp.nack_counts; }));
   to.push_back(toggle(
       "amqp.keep-expired",
-      "Whether expired messages are kept as dead letters in a queue without a dead-letter "
-      "exchange.",
+      "Whether expired and rejected messages are kept as dead letters in a queue without a "
+      "dead-letter exchange.",
       [](auto& in) -> auto& { return in.amqp.keep_expired; }));
   to.push_back(toggle(
       "amqp.exclusive-in-memory",
@@ -51,11 +51,6 @@ void add_kafka(std::vector<option>& to) {
       "kafka.auto-create",
       "Whether a topic is created when a Kafka client that may manage it first uses it.",
       [](auto& in) -> auto& { return in.kafka.auto_create; }));
-  to.push_back(toggle(
-      "kafka.enforce-max-message-bytes",
-      "Whether a Kafka client's batch is refused if it is larger than its topic's "
-      "max.message.bytes.",
-      [](auto& in) -> auto& { return in.kafka.enforce_max_message_bytes; }));
   to.push_back(toggle(
       "kafka.transaction-markers",
       "Whether the end of a transaction takes an offset, as in Kafka. It counts as a rolled-back "

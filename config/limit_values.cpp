@@ -62,6 +62,8 @@ void limit_key::write(limits& to, limit_value value) const {
 }
 
 bool limit_key::in_range(const limit_value& value) const {
+  if (value == limit_value{automatic_bytes})
+    return value == read(limits{});
   return value.index() == low.index() && value >= low && value <= high;
 }
 
@@ -148,7 +150,7 @@ std::optional<limit_conflict> find_conflict(const limits& values) {
 
 std::string to_string(const limit_value& value) {
   if (const auto* count = std::get_if<std::uint64_t>(&value))
-    return std::to_string(*count);
+    return *count == automatic_bytes ? "auto" : std::to_string(*count);
   if (const auto* span = std::get_if<milliseconds>(&value))
     return told_span(*span);
   std::array<char, 32> text{};

@@ -104,9 +104,14 @@ void add_storage_flow(keys& to) {
       "The request fails with timed_out and can be retried; its outcome is unknown.", answered));
   to.push_back(count<g, &m::history_bytes>(
       "storage.history-bytes", "bytes", {0, std::uint64_t{1} << 50},
-      "How much of the newest journal is kept for waybill trace after every group has settled its "
-      "messages; 0 disables recording and keeping this history.",
-      "Older history is deleted; when disk space runs low, all of it is, oldest first.", none));
+      "Disk space for the history of settled messages, of which auto is two fifths of the disk and "
+      "0 "
+      "keeps none; as much of the newest journal, but at most 1 GiB, is kept for waybill trace.",
+      "The oldest history is deleted, as it is when disk space runs low.", none));
+  to.push_back(span<g, &m::erase_interval>(
+      "storage.erase-interval", second, 12 * hour,
+      "How often files are rewritten without the messages that were deleted permanently.",
+      "Until then their bytes stay on the disk, but no reader gets them.", none));
 }
 
 void add_delivery_policy(keys& to) {

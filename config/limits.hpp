@@ -37,6 +37,9 @@ struct http_limits {
   std::uint64_t series_bytes = 64u << 20;   ///< the history of all charts
 };
 
+/// A size that the node derives from its disk.
+inline constexpr std::uint64_t automatic_bytes = UINT64_MAX;
+
 struct storage_limits {
   std::uint64_t generation_bytes = 1u << 30;    ///< a generation is sealed beyond it
   std::uint64_t generation_entries = 1'000'000; ///< or beyond so many entries
@@ -51,7 +54,8 @@ struct storage_limits {
   std::uint64_t disk_free_min = 1ull << 30; ///< below it publishing is refused
   std::uint64_t tail_bytes_max = 64u << 20; ///< newest entries kept in memory, all partitions
   milliseconds request_timeout{30'000};     ///< of one write or read
-  std::uint64_t history_bytes = 1u << 30;   ///< of dead journal, kept for traces
+  std::uint64_t history_bytes = automatic_bytes; ///< automatic: two fifths of the disk
+  milliseconds erase_interval{43'200'000};       ///< between rewrites without deleted messages
 };
 
 struct delivery_limits {
@@ -142,8 +146,7 @@ struct amqp_limits {
 inline constexpr std::size_t amqp_vhosts_max = 1'000, amqp_policies_max = 1'000;
 
 struct kafka_limits {
-  std::uint64_t partitions = 1; ///< of a new topic, unless the client says; likewise the next two
-  milliseconds keep{604'800'000};
+  std::uint64_t partitions = 1;      ///< of a new topic, unless the client says; likewise the next
   milliseconds retain_age{0};        ///< 0: off
   milliseconds group_expiry{0};      ///< of a group without members and commits; 0: never
   milliseconds rebalance_delay{500}; ///< for further members to join an empty group
@@ -153,7 +156,7 @@ struct kafka_limits {
   milliseconds fetch_wait_max{30'000};
   std::uint64_t members_max = 1'000; ///< of one group
   std::uint64_t groups_max = 10'000;
-  milliseconds group_grace{600'000}; ///< of a group without members and a commit; 0: none
+  milliseconds group_grace{604'800'000}; ///< of a group without members and a commit; 0: none
 };
 
 struct trash_limits {

@@ -114,10 +114,6 @@ void add_kafka(keys& to) {
       "kafka.partitions", "partitions", {1, 10'000},
       "Partitions of a topic that a Kafka client creates without giving their number.",
       "Further members of a group get no partition of the topic.", none));
-  to.push_back(span<g, &m::keep>(
-      "kafka.keep", milliseconds{0}, century,
-      "How long a topic that a Kafka client creates without retention.ms keeps records for replay.",
-      "Older records are deleted once every group has read them.", none));
   to.push_back(span<g, &m::retain_age>("kafka.retain-age", milliseconds{0}, century,
                                        "Maximum age of the records of a topic that a Kafka client "
                                        "creates without retention.ms; 0 disables it.",
@@ -128,7 +124,7 @@ void add_kafka(keys& to) {
       "How long a Kafka group may have no members and no commits; 0 disables it.",
       "The group is deleted with its offsets.", none));
   to.push_back(span<g, &m::group_grace>(
-      "kafka.group-grace", milliseconds{0}, day,
+      "kafka.group-grace", milliseconds{0}, 366 * day,
       "How long records are kept for a Kafka group that has never committed, once its last member "
       "has left.",
       "The partitions forget the group, and its unread records go to the trash.", none));

@@ -45,7 +45,8 @@ std::string allowed_values(const limit_key& limit) {
   if (limit.unit == "bytes")
     return "a whole number of bytes from " + shown_size(std::get<std::uint64_t>(limit.low)) +
            " to " + shown_size(std::get<std::uint64_t>(limit.high)) +
-           ", also written as 64KiB, 16MiB or 1GiB";
+           ", also written as 64KiB, 16MiB or 1GiB" +
+           (limit.in_range(automatic_bytes) ? ", or auto" : "");
   if (limit.unit == "percent")
     return "a whole percentage from " + low + " to " + high;
   return "a whole number of " + std::string{limit.unit} + " from " + low + " to " + high;

@@ -65,6 +65,8 @@ read_value read_as(const setting_value& like, const option& key, const written_v
     const auto given = parse_boolean(written.text);
     return {given ? reading::fine : reading::wrong_type, given.value_or(false)};
   }
+  if (key.unit == "bytes" && written.text == "auto")
+    return {reading::fine, automatic_bytes};
   if (std::holds_alternative<std::uint64_t>(like))
     return read_count(key.unit == "bytes" ? parse_size(written.text) : parse_count(written.text));
   if (std::holds_alternative<milliseconds>(like))

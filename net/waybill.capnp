@@ -306,6 +306,12 @@ interface Session {
   setKafkaOptions @57 (name :Text, fetchIgnoresTimes :Int8 = -1, configs :List(KafkaConfig)) -> (outcome :Done);
   # Changes a topic's `KafkaOptions`. `fetchIgnoresTimes` negative: as it is. A config with an
   # empty value is removed, and those that are not named stay.
+  createTopicWithSettings @78 (name :Text, partitions :UInt32, retention :Retention, replicas :UInt32,
+                               minInSync :UInt32, local :Bool, allowSingleReplica :Bool, kafka :KafkaOptions)
+      -> (outcome :Done);
+  setTopicSettings @79 (name :Text, fetchIgnoresTimes :Int8 = -1, configs :List(KafkaConfig)) -> (outcome :Done);
+  # As `createTopicWith` and `setKafkaOptions`, for configs that release 0.3.0 would store and not obey: those of
+  # retention, `cleanup.policy`, and all that begin with `waybill.`, such as `waybill.history.ms`.
   listNodes @22 () -> (outcome :NodesOutcome);
   # Of the cluster, as this node sees them.
   findNodes @40 () -> (outcome :NodesOutcome);
@@ -360,15 +366,18 @@ interface Session {
   # letters count as settled.
   describeAmqp @37 () -> (outcome :AmqpOutcome);
   # The exchanges and queues that AMQP clients have declared, as this node knows them.
-  readLog @43 (topic :Text, topicId :UInt64, partition :UInt32, after :Position) -> (outcome :LogOutcome);
+  readLog @43 (topic :Text, topicId :UInt64, partition :UInt32, after :Position, understands :UInt32)
+      -> (outcome :LogOutcome);
   # For backups and standbys: about 2 MiB of the committed entries after that position, without those that
-  # were dropped. This call and the next three need the grant `backup`.
+  # were dropped. This call and the next three need the grant `backup`. `understands` is the highest cluster
+  # version that the caller knows; from version 12 on, one that knows less gets `versionUnsupported`.
   readState @44 (topic :Text, topicId :UInt64, partition :UInt32, after :Position, newerThan :UInt64,
-                 snapshot :UInt64, checkpointFrom :UInt64, lettersFrom :UInt64) -> (outcome :StateOutcome);
+                 snapshot :UInt64, checkpointFrom :UInt64, lettersFrom :UInt64, understands :UInt32)
+      -> (outcome :StateOutcome);
   # The newest checkpoint and its dead letters, in slices, if it is after entry `newerThan` and the log
   # contains `after`. `snapshot` 0 begins; later calls name it, and say how much they have. It expires after
   # 30 s without a call.
-  readCatalog @45 () -> (outcome :CatalogOutcome);
+  readCatalog @45 (understands :UInt32) -> (outcome :CatalogOutcome);
   # The coordinator's records of the cluster's version, topics, users and AMQP definitions.
   noteBackup @46 (name :Text, standby :Bool, lagMs :Int64, lateAfterMs :UInt64, location :Text,
                   diverged :Text, forget :Bool) -> (outcome :Done);
@@ -954,13 +963,15 @@ struct TopicInfo {
   kafka @10 :KafkaOptions;
   formerName @11 :Text;           # of a deleted topic in the trash; otherwise empty
   earlierCounts @12 :List(UInt32);   # of its partitions, ascending; empty: it has never grown
+  historyMs @13 :Int64;           # in effect; 0: it has no history
 }
 
 struct KafkaOptions {
   partitioner @0 :UInt8;          # a key's partition is its hash modulo the partitions. 0: FNV-1a, 64 bit;
                                   # 1: the low 31 bits of MurmurHash2 with the seed 0x9747b28c. It never changes
   fetchIgnoresTimes @1 :Bool;     # Kafka's consumers get delayed and expired messages like any others
-  configs @2 :List(KafkaConfig);  # stored for Kafka's clients; 4 KiB in all
+  configs @2 :List(KafkaConfig);  # all other settings, by Kafka's names. An unknown or invalid one is refused
+  form @3 :UInt8;                 # only in answers. 0: as release 0.3.0 has stored them; 1: since cluster version 12
 }
 
 struct KafkaConfig {
@@ -1787,6 +1798,7 @@ struct RestoreOutcome {
       forAllGroups @4 :Bool;      # they return as new messages, which every group gets
       more @5 :Bool;
       next @6 :UInt64;
+      missing @8 :List(Text);     # what has not come back, and why: a sentence each
     }
     error @7 :Error;
   }

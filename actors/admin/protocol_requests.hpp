@@ -24,9 +24,7 @@ struct inspect_topics_request {
 struct alter_topic_request {
   WAYBILL_ANSWERED_BY(none);
   std::string name;
-  std::optional<milliseconds> keep{}, age{};
-  std::optional<std::uint64_t> bytes{};
-  std::map<std::string, std::optional<std::string>> configs{}; ///< without a value: removed
+  settings_change change{};
 };
 struct remove_topic_request {
   WAYBILL_ANSWERED_BY(none);

@@ -28,6 +28,10 @@ call_terms terms(const model::create_topic_with_trash_request& request,
                  const admin_caller& caller) {
   return terms(request.plain, caller);
 }
+call_terms terms(const model::create_topic_with_settings_request& request,
+                 const admin_caller& caller) {
+  return terms(request.plain, caller);
+}
 
 void create_topic(const model::create_topic_request& request, const kafka_topic_options& kafka,
                   const plain_reply& reply) {
@@ -51,12 +55,18 @@ void serve(const model::create_topic_with_request& request, const plain_reply& r
 void serve(const model::create_topic_with_trash_request& request, const plain_reply& reply) {
   serve(request.plain, reply);
 }
+void serve(const model::create_topic_with_settings_request& request, const plain_reply& reply) {
+  serve(request.plain, reply);
+}
 
 template <class Request>
 call_terms setting_topic(const Request& request, const admin_caller& /*caller*/) {
   return managing(request.name, "topic set");
 }
 call_terms terms(const model::set_topic_with_trash_request& request, const admin_caller& caller) {
+  return setting_topic(request.plain, caller);
+}
+call_terms terms(const model::set_topic_settings_request& request, const admin_caller& caller) {
   return setting_topic(request.plain, caller);
 }
 
@@ -75,16 +85,18 @@ void serve(const model::set_topic_with_trash_request& request, const plain_reply
   serve(request.plain, reply);
 }
 void serve(const model::set_kafka_options_request& request, const plain_reply& reply) {
-  topic_update update{.fetch_ignores_times = request.change.fetch_ignores_times};
-  for (const auto& [name, value] : request.change.configs)
-    update.kafka_configs[name] = value.empty() ? std::nullopt : std::optional{value};
-  update_topic(request.name, update, reply);
+  const auto& configs = request.change.configs;
+  update_topic(request.name,
+               {.fetch_ignores_times = request.change.fetch_ignores_times,
+                .kafka_configs = {configs.begin(), configs.end()}},
+               reply);
+}
+void serve(const model::set_topic_settings_request& request, const plain_reply& reply) {
+  serve(request.plain, reply);
 }
 void serve(const model::alter_topic_request& request, const plain_reply& reply) {
-  update_topic(
-      request.name,
-      {.retention = {request.keep, request.age, request.bytes}, .kafka_configs = request.configs},
-      reply);
+  const auto& [texts, from] = request.change;
+  update_topic(request.name, {.kafka_configs = {texts.begin(), texts.end()}, .from = from}, reply);
 }
 
 // ---- Growing ------------------------------------------------------------------------------------
@@ -312,6 +324,8 @@ std::span<const call_row> topic_rows() {
       row<model::set_topic_request, setting_topic, serve>,
       row<model::set_topic_with_trash_request, terms, serve>,
       row<model::set_kafka_options_request, setting_topic, serve>,
+      row<model::create_topic_with_settings_request, terms, serve>,
+      row<model::set_topic_settings_request, terms, serve>,
       row<model::alter_topic_request, setting_topic, serve>,
       row<model::grow_topic_request, terms, serve>,
       row<model::list_topics_request, listing_topics, serve>,

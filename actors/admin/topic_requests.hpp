@@ -2,7 +2,7 @@
 #pragma once
 
 #include "net/model/request.hpp"
-#include "storage/model/records.hpp"
+#include "storage/model/topic_settings.hpp"
 
 namespace waybill {
 
@@ -23,6 +23,7 @@ struct resolved_topic {
   std::shared_ptr<const topic_deletion> deletion{}; ///< null: it is not in the trash
   std::vector<partition> partitions{};
   count_history counts{};
+  bool may_have_history = true;
 };
 using resolved_ptr = std::shared_ptr<const resolved_topic>;
 using resolved_list = std::vector<resolved_ptr>;

@@ -78,7 +78,8 @@ topic_info to_model(const topic_details& from) {
           .backlog = backlog_of(from),
           .kafka = from.kafka,
           .former_name = from.former_name,
-          .earlier_counts = from.earlier_counts};
+          .earlier_counts = from.earlier_counts,
+          .history = from.retention.history};
 }
 
 topic_info to_model(const topic_label& from) {
@@ -110,6 +111,7 @@ model::leader_list leaders_of(const topic_view& topic) {
 resolved_ptr resolved(const topic_view& topic, const caf::node_id& here) {
   auto made = std::make_shared<resolved_topic>(
       resolved_topic{topic.name, topic.id, topic.retention, topic.min_in_sync, topic.kafka});
+  made->may_have_history = topic.may_have_history;
   if (topic.deletion)
     made->deletion = std::make_shared<const topic_deletion>(*topic.deletion);
   made->partitions.reserve(topic.partitions.size());

@@ -33,7 +33,8 @@ kafka_topic_options kafka_options_from(const json& from) {
   return {from.value("partitioner", std::string{}) == "murmur2" ? key_partitioner::murmur2
                                                                 : key_partitioner::fnv1a,
           from.value("fetch_ignores_times", false),
-          from.value("kafka_configs", std::map<std::string, std::string>{})};
+          from.value("kafka_configs", std::map<std::string, std::string>{}),
+          from.value("settings_form", 0) == 0 ? settings_form::of_0_3 : settings_form::current};
 }
 
 json to_json(const topic_record& r, const topic_deletion& d) {
@@ -141,6 +142,8 @@ std::string to_text(const topic_record& r) {
     text["fetch_ignores_times"] = true;
   if (!r.kafka.configs.empty())
     text["kafka_configs"] = r.kafka.configs;
+  if (r.kafka.form != settings_form::of_0_3)
+    text["settings_form"] = static_cast<int>(r.kafka.form);
   if (r.retention.trash)
     text["trash_ms"] = r.retention.trash->count();
   if (!r.earlier_counts.empty()) {

@@ -24,7 +24,7 @@ struct topic_view {
   std::string name;
   topic_id id;
   wall_time created{};
-  retention_settings retention;
+  retention_settings retention; ///< as it is stored, but with the history that is in effect
   std::uint32_t min_in_sync = 1;
   durability confirms = durability::replicated;
   std::uint32_t replicas = 0; ///< that were asked for; 0: nobody knows
@@ -44,6 +44,7 @@ struct topic_view {
   std::optional<topic_deletion> deletion{}; ///< it is in the trash
   wall_time kept_until{};                   ///< there
   count_history earlier_counts{};
+  bool may_have_history = true; ///< it is no internal topic, and holds no queue
 };
 using topic_ptr = std::shared_ptr<const topic_view>;
 using topic_list = std::vector<topic_ptr>;
@@ -67,6 +68,7 @@ struct topic_update {
   std::optional<bool> fetch_ignores_times{};
   std::map<std::string, std::optional<std::string>> kafka_configs{}; ///< without a value: removed
   milliseconds if_keep{}; ///< unless 0, nothing changes if the topic has another `keep`
+  settings_source from = settings_source::native;
 };
 
 struct topic_growth {

@@ -7,6 +7,7 @@
 #include "storage/kafka/broker_table.hpp"
 #include "storage/kafka/group_state.hpp"
 #include "storage/model/entry.hpp"
+#include "storage/model/topic_settings.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -18,7 +19,6 @@ namespace waybill::metadata {
 namespace {
 
 using nlohmann::json;
-using std::chrono::milliseconds;
 
 object_id id_of_name(std::string_view name) { return object_id{hash_of(name).low | 1u}; }
 
@@ -242,16 +242,8 @@ record_facts facts_of(std::string_view key, std::string_view text) {
       ->facts(key, text);
 }
 
-retention_settings deleting_least(retention_settings one, const retention_settings& other) {
-  const auto looser = [](auto a, auto b) { // 0 is no limit
-    return std::min(a, b) == decltype(a){} ? decltype(a){} : std::max(a, b);
-  };
-  one.keep = std::max(one.keep, other.keep);
-  one.age = looser(one.age, other.age);
-  one.age = one.age == milliseconds{0} ? one.age : std::max(one.age, one.keep);
-  one.bytes = looser(one.bytes, other.bytes);
-  one.trash = one.trash && other.trash ? std::max(one.trash, other.trash) : std::nullopt;
-  return one;
+retention_settings deleting_least(const retention_settings& one, const retention_settings& other) {
+  return waybill::deleting_least({one}, {other}).retention;
 }
 
 topic_record later_or_safer(const topic_record& own, topic_record theirs) {
@@ -259,9 +251,10 @@ topic_record later_or_safer(const topic_record& own, topic_record theirs) {
   if (rank_of(own) > rank_of(theirs)) {
     theirs = own;
   } else if (rank_of(own) == rank_of(theirs)) {
-    theirs.retention = deleting_least(theirs.retention, own.retention);
-    if (is_compacted(theirs.kafka) && !is_compacted(own.kafka))
-      theirs.kafka = own.kafka;
+    auto safer =
+        waybill::deleting_least({theirs.retention, theirs.kafka}, {own.retention, own.kafka});
+    theirs.retention = safer.retention;
+    theirs.kafka = std::move(safer.kafka);
   }
   raise_counts(theirs, highest);
   return theirs;

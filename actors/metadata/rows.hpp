@@ -9,13 +9,13 @@ namespace waybill::metadata {
 
 [[nodiscard]] row_table all_rows();
 
-/// Of two records of one topic, the later. If neither is, `theirs` with the retention that deletes
+/// Of two records of one topic, the later. If neither is, `theirs` with the settings that delete
 /// least.
 [[nodiscard]] topic_record later_or_safer(const topic_record& own, topic_record theirs);
 /// The revision of a topic's record before its last change. 0: there was none.
 [[nodiscard]] std::uint64_t previous_revision(std::string_view topic_text);
 /// Under it no message goes that either of the two would keep.
-[[nodiscard]] retention_settings deleting_least(retention_settings one,
+[[nodiscard]] retention_settings deleting_least(const retention_settings& one,
                                                 const retention_settings& other);
 /// A user's record without the tokens that the other record has revoked.
 [[nodiscard]] std::string without_revoked_tokens(const std::string& record,

@@ -52,6 +52,7 @@ void follow_metadata(const supervisor& all) {
   all.scope.follow(doubt_prefix);
   if (all.scope.is_clustered())
     all.scope.follow(metadata::member_prefix);
+  all.scope.follow(queue_records_prefix);
   all.scope.follow(topic_prefix);
   if (all.scope.is_clustered())
     all.scope.follow(node_prefix);
@@ -60,6 +61,8 @@ void follow_metadata(const supervisor& all) {
 void take_records(supervisor& all, const std::string& prefix, versioned_list records) {
   if (prefix == topic_prefix)
     return all.topics.take(std::move(records));
+  if (prefix == queue_records_prefix)
+    return all.topics.take_queues(records);
   if (prefix == doubt_prefix)
     return all.topics.take_doubt(records);
   if (prefix == metadata::member_prefix)
@@ -252,7 +255,10 @@ auto messages_of_trash(supervisor& all) {
       [&all](atom::resolve, exact_topic which) {
         return by_desk<topic_ptr>(all, all.stored, &stored_topics::resolve, which.id);
       },
-      [&all](atom::tidy) { all.trash.look(); });
+      [&all](atom::tidy) {
+        all.topics.look_at_version();
+        all.trash.look();
+      });
 }
 
 auto messages_of_own_node(supervisor& all) {

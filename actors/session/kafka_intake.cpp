@@ -95,6 +95,7 @@ auto kafka_intake::try_admit(const batch& next, milliseconds now) -> std::option
   }
   admitted made{next, std::nullopt, {}, std::move(ticket)};
   made.request.producer = kafka_producer;
+  made.request.number = next.options.number();
   made.request.previous = next.options.previous();
   made.ticket->is_lowest = next.options.is_lowest;
   if (const auto fine = convert_records(made.request, made.what.bytes, limits, sender_); !fine)

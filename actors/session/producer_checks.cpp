@@ -3,6 +3,7 @@
 
 #include "actors/access/reserved_producers.hpp"
 #include "storage/amqp/names.hpp"
+#include "storage/kafka/batch_options.hpp"
 #include "storage/kafka/record_batch.hpp"
 #include "storage/model/transaction_entries.hpp"
 
@@ -10,9 +11,11 @@ namespace waybill {
 
 result<void> convert_records(publish_request& request, shared_bytes& batch,
                              const net_limits& limits, std::string_view user) {
-  auto converted = kafka::convert(
-      batch.view(), {limits.batch_messages_max, limits.message_bytes_max, limits.batch_bytes_max},
-      static_cast<std::int64_t>(request.previous.value));
+  const auto options = kafka::batch_options::from(request.number, request.previous);
+  auto converted = kafka::convert(batch.view(),
+                                  {limits.batch_messages_max, limits.message_bytes_max,
+                                   limits.batch_bytes_max, options.needs_keys},
+                                  options.append_time);
   if (!converted)
     return converted.error();
   batch = std::move(converted->batch);

@@ -2,7 +2,7 @@
 #include "net/admin/requests.hpp"
 
 #include "config/amounts.hpp"
-#include "net/admin/duration.hpp"
+#include "net/admin/setting_arguments.hpp"
 #include "net/admin/users.hpp"
 
 #include <algorithm>
@@ -12,8 +12,6 @@ namespace waybill::admin {
 namespace {
 
 constexpr number_range replica_counts{1, 100};
-/// Up to 100 years, which stand for Kafka's unlimited retention.
-constexpr number_range keep_durations{0, milliseconds{std::chrono::days{36'500}}.count()};
 /// In one HTTP request.
 constexpr std::size_t letter_ids_max = 1'000, letter_patterns_max = 1'000, receipts_max = 1'000;
 
@@ -97,41 +95,18 @@ argument_list common_topic_arguments(topic_change& r) {
     const auto equals = pair.find('=');
     if (equals == std::string::npos || !is_valid_name(pair.substr(0, equals)))
       return false;
-    r.kafka.configs[pair.substr(0, equals)] = pair.substr(equals + 1);
+    r.settings[pair.substr(0, equals)] = pair.substr(equals + 1);
     return true;
   };
-  const auto set_trash = [&r](const std::string& text) {
-    r.retention.trash = text == "default" ? default_trash : parse_duration(text);
-    return r.retention.trash.has_value();
-  };
-  return {
-      {"allow_single_replica", flag,
-       "Allow a single replica in a cluster; its data is lost with its node",
-       &r.kept.allow_single_replica},
-      argument{"keep", duration, "Minimum retention: keep settled messages this long",
-               &r.retention.keep}
-          .within(keep_durations),
-      {"retain_age", duration, "Maximum retention: delete older messages, even if unread",
-       &r.retention.age},
-      {"retain_bytes", size,
-       "Maximum size per partition, such as 10GB: delete the oldest messages, even if unread",
-       &r.retention.bytes},
-      argument{"trash", position,
-               "How long discarded messages, and the topic once deleted, can be restored; 0 "
-               "turns the trash off, and default is the nodes' trash.keep"}
-          .parsed_by(set_trash, "a duration such as 12h, 0, or default")
-          .as_option("--trash", "DURATION"),
-      {"compact", flag,
-       "Keep the last message of each key, and remove older ones once every group has read them",
-       &r.compact},
-      {"fetch_ignores_times", flag,
-       "Give Kafka's consumers delayed and expired messages like any others",
-       &r.kafka.fetch_ignores_times},
-      argument{"kafka_configs", pairs,
-               "Set a config of Kafka's, such as delete.retention.ms; those of retention are only "
-               "stored. An empty value removes it"}
-          .parsed_by(add_config, "NAME=VALUE, with a name of a-z A-Z 0-9 . _ -")
-          .as_option("--kafka-config", "NAME=VALUE")};
+  return argument_list{{"allow_single_replica", flag,
+                        "Allow a single replica in a cluster; its data is lost with its node",
+                        &r.kept.allow_single_replica}} +
+         setting_arguments(topic_setting_rows(), r.settings) +
+         argument_list{argument{
+             "kafka_configs", pairs,
+             "Set a config by Kafka's name, such as delete.retention.ms. An empty value removes it"}
+                           .parsed_by(add_config, "NAME=VALUE, with a name of a-z A-Z 0-9 . _ -")
+                           .as_option("--kafka-config", "NAME=VALUE")};
 }
 
 argument_list common_token_arguments(token_wish& r) {

@@ -20,8 +20,7 @@ struct topic_request : topic_change {
   std::uint32_t partitions = 1;
   std::optional<key_partitioner> partitioner{};
 };
-/// Of a new topic.
-[[nodiscard]] kafka_topic_options kafka_options_of(const topic_request& request);
+void create_topic(admin_api& depot, const std::string& name, const topic_request& request);
 [[nodiscard]] argument_list create_topic_arguments(topic_request& request);
 [[nodiscard]] argument_list set_topic_arguments(topic_change& request);
 [[nodiscard]] argument_list purge_arguments(purge_wish& request);

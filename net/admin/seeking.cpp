@@ -183,10 +183,14 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
   const auto keep = topic.retention.keep.value_or(milliseconds{0});
   if (is_compacted(topic.kafka))
     return counted(count, "message") + " cannot be replayed: the topic is compacted.";
-  return counted(count, "message") + (count == 1 ? " was" : " were") + " settled by every group" +
-         (keep > milliseconds{0} ? " and not kept: --keep is " + to_string(keep) +
-                                       ", and applies only to messages published since it was set."
-                                 : "; only a topic with `--keep` can replay them.");
+  const auto settled =
+      counted(count, "message") + (count == 1 ? " was" : " were") + " settled by every group";
+  if (topic.history > keep)
+    return settled + ", and the topic's history does not reach that far.";
+  return settled + (keep > milliseconds{0}
+                        ? " and not kept: --keep is " + to_string(keep) +
+                              ", and applies only to messages published since it was set."
+                        : "; only a topic with history or `--keep` can replay them.");
 }
 
 json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all,

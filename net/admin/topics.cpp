@@ -1,6 +1,7 @@
 // Writes topics and partitions as JSON, and changes them.
 #include "net/admin/topics.hpp"
 
+#include "config/amounts.hpp"
 #include "net/admin/requests.hpp"
 
 #include <algorithm>
@@ -27,7 +28,7 @@ struct changed_topic {
   std::size_t partitions = 0;
 };
 WAYBILL_TABLE(changed_topic, "SetTopicAnswer", "",
-              {WAYBILL_JSON(topic, "*").only("topic retention replicas"),
+              {WAYBILL_JSON(topic, "*").only("topic retention history_ms replicas"),
                WAYBILL_JSON(partitions, "partitions"),
                WAYBILL_JSON(takes_early, "taken_before_their_time",
                             "Retention by age deletes messages before they are due")});
@@ -38,6 +39,39 @@ struct deleted_topic {
 };
 WAYBILL_TABLE(deleted_topic, "DeleteTopicAnswer", "",
               {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(deleted, "deleted")});
+
+/// Settings as the calls take them. Those with a member of their own also suit release 0.3.0.
+struct settings_call {
+  retention_change retention{};
+  kafka_topic_change kafka{};
+  bool sets_retention = false;
+};
+
+settings_call settings_call_of(const setting_texts& settings) {
+  settings_call call;
+  auto& retention = call.retention;
+  for (const auto& [key, given] : settings) {
+    const auto checked = checked_setting(topic_setting_rows(), key, given);
+    if (!checked && !given.empty()) // only the node knows what 0.3.0 has stored, and can be removed
+      throw client_error{checked.error()};
+    const auto text = checked ? *checked : given;
+    const auto number = setting_integer(text).value_or(0);
+    if (key == topic_keys::keep)
+      retention.keep = milliseconds{number};
+    else if (key == topic_keys::age)
+      retention.age = milliseconds{number};
+    else if (key == topic_keys::bytes)
+      retention.bytes = static_cast<std::uint64_t>(number);
+    else if (key == topic_keys::trash)
+      retention.trash = text.empty() ? default_trash : milliseconds{number};
+    else if (key == topic_keys::fetch_ignores_times)
+      call.kafka.fetch_ignores_times = text == "true";
+    else
+      call.kafka.configs[key] = text;
+  }
+  call.sets_retention = retention.keep || retention.age || retention.bytes || retention.trash;
+  return call;
+}
 
 } // namespace
 
@@ -94,25 +128,34 @@ void sort_backlog(std::vector<backlog_line>& lines) {
 
 json backlog_json(const backlog_line& line) { return json_of(line); }
 
-kafka_topic_options kafka_options_of(const topic_request& request) {
-  auto configs = request.kafka.configs;
-  std::erase_if(configs, [](const auto& each) { return each.second.empty(); });
-  return {request.partitioner.value_or(key_partitioner::fnv1a),
-          request.kafka.fetch_ignores_times.value_or(false), std::move(configs)};
+topic_settings settings_of_topic(const topic_info& topic) {
+  const auto& given = topic.retention;
+  return {{given.keep.value_or(milliseconds{0}), given.age.value_or(milliseconds{0}),
+           given.bytes.value_or(0), given.trash},
+          topic.kafka};
 }
 
-void expand_compact(topic_change& change, const retention_change& before) {
-  const auto compacts = std::exchange(change.compact, std::nullopt);
-  if (!compacts)
-    return;
-  const auto age = change.retention.age.value_or(before.age.value_or(milliseconds{0}));
-  const bool deletes =
-      age.count() > 0 || change.retention.bytes.value_or(before.bytes.value_or(0)) > 0;
-  change.kafka.configs["cleanup.policy"] = !*compacts ? "delete"
-                                           : deletes  ? "compact,delete"
-                                                      : "compact";
-  if (*compacts && !change.retention.keep)
-    change.retention.keep = age.count() > 0 ? age : std::chrono::days{36'500};
+result<topic_settings> expected_settings(const topic_settings& before,
+                                         const setting_texts& change) {
+  return changed_settings(before, {change}, {});
+}
+
+std::string shown_setting(const setting_row& row, const std::string& text) {
+  if (text.empty() && row.takes_default)
+    return "default";
+  auto value = text.empty() ? std::string{row.usual} : text;
+  if (row.type == setting_type::duration)
+    return told_span(milliseconds{setting_integer(value).value_or(0)});
+  return value;
+}
+
+void create_topic(admin_api& depot, const std::string& name, const topic_request& request) {
+  auto call = settings_call_of(request.settings);
+  std::erase_if(call.kafka.configs, [](const auto& each) { return each.second.empty(); });
+  depot.create_topic(name, request.partitions, call.retention, request.kept,
+                     {request.partitioner.value_or(key_partitioner::fnv1a),
+                      call.kafka.fetch_ignores_times.value_or(false),
+                      std::move(call.kafka.configs)});
 }
 
 std::vector<std::uint32_t> partitions_of_key(const topic_info& topic, std::string_view key) {
@@ -127,22 +170,22 @@ std::vector<std::uint32_t> partitions_of_key(const topic_info& topic, std::strin
 }
 
 /// What cannot be undone comes last, since any step may be refused.
-topic_info change_topic(admin_api& depot, const std::string& name, topic_change change) {
-  const bool compacts = change.compact.value_or(false);
-  if (change.compact)
-    expand_compact(change, depot.describe_topic(name).retention);
+topic_info change_topic(admin_api& depot, const std::string& name, const topic_change& change) {
+  const auto call = settings_call_of(change.settings);
   if (auto trial = change.growth; trial.partitions > 0) {
     trial.dry_run = true;
     depot.grow_topic(name, trial);
   }
-  if (change.sets_kafka_options() && !compacts)
-    depot.set_kafka_options(name, change.kafka);
   if (change.kept.replicas > 0)
     depot.set_replicas(name, change.kept.replicas, change.kept.allow_single_replica);
-  if (change.sets_retention())
-    depot.set_topic(name, change.retention);
-  if (compacts)
-    depot.set_kafka_options(name, change.kafka);
+  if (call.sets_retention && !call.kafka.configs.empty()) { // they depend on each other
+    depot.set_kafka_options(name, {.configs = change.settings});
+  } else {
+    if (call.kafka.fetch_ignores_times || !call.kafka.configs.empty())
+      depot.set_kafka_options(name, call.kafka);
+    if (call.sets_retention)
+      depot.set_topic(name, call.retention);
+  }
   if (change.growth.partitions > 0)
     depot.grow_topic(name, change.growth);
   return depot.describe_topic(name);

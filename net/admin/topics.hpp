@@ -2,6 +2,7 @@
 #pragma once
 
 #include "net/admin/operation.hpp"
+#include "storage/model/topic_settings.hpp"
 
 namespace waybill::admin {
 
@@ -35,31 +36,29 @@ WAYBILL_HAS_TABLE(backlog_line);
 void sort_backlog(std::vector<backlog_line>& lines);
 [[nodiscard]] json backlog_json(const backlog_line& line);
 
+/// As they are stored.
+[[nodiscard]] topic_settings settings_of_topic(const topic_info& topic);
+/// What the node will make of a change, as far as a client can tell.
+/// @errors as `changed_settings`
+[[nodiscard]] result<topic_settings> expected_settings(const topic_settings& before,
+                                                       const setting_texts& change);
+/// As options take it: `1h`, `default`.
+[[nodiscard]] std::string shown_setting(const setting_row& row, const std::string& text);
+
 struct topic_change {
-  retention_change retention;
-  replication_choice kept; ///< `replicas` 0: unchanged
-  kafka_topic_change kafka{};
-  growth_options growth{};       ///< `partitions` 0: unchanged
-  std::optional<bool> compact{}; ///< see `expand_compact`
-  [[nodiscard]] bool sets_kafka_options() const {
-    return kafka.fetch_ignores_times || !kafka.configs.empty();
-  }
-  [[nodiscard]] bool sets_retention() const {
-    return retention.keep || retention.age || retention.bytes || retention.trash;
-  }
+  setting_texts settings{};
+  replication_choice kept{}; ///< `replicas` 0: unchanged
+  growth_options growth{};   ///< `partitions` 0: unchanged
   [[nodiscard]] bool is_empty() const {
-    return !sets_retention() && !sets_kafka_options() && kept.replicas == 0 &&
-           growth.partitions == 0 && !compact;
+    return settings.empty() && kept.replicas == 0 && growth.partitions == 0;
   }
 };
-/// Turns `compact` into `cleanup.policy`, and into a `keep` that lasts, unless that is given.
-void expand_compact(topic_change& change, const retention_change& before = {});
 /// The partitions that a key has had in the topic, the current one first.
 [[nodiscard]] std::vector<std::uint32_t> partitions_of_key(const topic_info& topic,
                                                            std::string_view key);
 /// @returns the topic afterwards
 [[nodiscard]] topic_info change_topic(admin_api& depot, const std::string& name,
-                                      topic_change change);
+                                      const topic_change& change);
 [[nodiscard]] json delete_topic(admin_api& depot, const std::string& name, disposal how);
 /// @throws client_error `unknown_partition`
 [[nodiscard]] partition_info find_partition(admin_api& depot, const std::string& name,

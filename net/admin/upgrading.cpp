@@ -2,6 +2,7 @@
 #include "net/admin/upgrading.hpp"
 
 #include "net/admin/text.hpp"
+#include "net/admin/topics.hpp"
 #include "net/client/ask.hpp"
 
 #include <algorithm>
@@ -26,6 +27,13 @@ WAYBILL_TABLE(unconverted_policy, "UnconvertedPolicy", "",
 
 namespace {
 
+struct converted_topic {
+  std::string topic;
+  std::vector<std::string> changes;
+};
+WAYBILL_TABLE(converted_topic, "", "",
+              {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(changes, "changes", "For people")});
+
 struct finalized_cluster {
   std::uint32_t cluster_version = 0, was = 0;
   bool dry_run = false;
@@ -33,6 +41,7 @@ struct finalized_cluster {
   std::uint64_t converted_policies = 0;
   std::vector<conversion_change> policy_changes{};
   std::vector<unconverted_policy> unconverted_policies{};
+  std::vector<converted_topic> topic_changes{};
 };
 WAYBILL_TABLE(
     finalized_cluster, "ClusterFinalized", "",
@@ -47,6 +56,8 @@ WAYBILL_TABLE(
                      "The queues and exchanges that this changes"),
         WAYBILL_JSON(unconverted_policies, "unconverted_policies",
                      "They keep the rules of 0.2.0 until they are set again"),
+        WAYBILL_JSON(topic_changes, "topic_changes",
+                     "The topics whose stored settings disagreed, or had no effect"),
     });
 
 /// Ends at the first replica that cannot be read: each one of a node that has gone down would take
@@ -71,6 +82,15 @@ audit_verdict audit_every_replica(admin_api& cluster, const audit_hooks& hooks) 
   }
   throw client_error{
       {ec::not_allowed, problem + ", so nothing was changed: `waybill audit --deep` shows why"}};
+}
+
+/// Nodes read the settings in this way as soon as the cluster has version 12.
+std::vector<converted_topic> read_topic_changes(admin_api& cluster) {
+  std::vector<converted_topic> all;
+  for (const auto& each : cluster.list_topics())
+    if (auto notes = convert_settings(settings_of_topic(each)).notes; !notes.empty())
+      all.push_back({each.name, std::move(notes)});
+  return all;
 }
 
 policy_conversion read_policy_conversion(admin_api& cluster) {
@@ -145,8 +165,10 @@ json finalize_cluster(admin_api& cluster, const finalize_options& options,
       asks && !risks.empty() && !(options.confirm && options.confirm(risks)))
     refuse_risks(risks, "nothing was changed");
   std::optional<audit_verdict> verdict;
-  if (was < target)
+  if (was < target) {
     outcome.audit = &verdict.emplace(audit_every_replica(cluster, hooks));
+    outcome.topic_changes = read_topic_changes(cluster);
+  }
   if (was < target && !options.dry_run) {
     cluster.finalize();
     outcome.cluster_version = target;

@@ -18,7 +18,7 @@ struct finalize_options {
 /// Raises the cluster's version to the highest that its nodes can run, and then gives the policies
 /// of release 0.2.0 RabbitMQ's rules. Does only what is left of that. `hooks` follow the audit.
 /// @returns `cluster_version`, `was` (the version before), `dry_run`, `audit` (null: not run),
-///   `converted_policies`, `policy_changes` and `unconverted_policies`
+///   `converted_policies`, `policy_changes`, `unconverted_policies` and `topic_changes`
 /// @throws client_error: the cluster is too old, a node is down or runs an older release, the
 ///   audit proves too little, or deletions are not allowed
 [[nodiscard]] json finalize_cluster(admin_api& cluster, const finalize_options& options,

@@ -26,6 +26,14 @@ void check_retention(const retention_change& change) {
          "a topic's keep, age, bytes and trash must be 0 (off) or more, and fit in 63 bits"}};
 }
 
+/// Whether a node of release 0.3.0 would store one of them, and not obey it.
+bool has_newer_setting(const std::map<std::string, std::string>& configs) {
+  return std::ranges::any_of(configs, [](const auto& each) {
+    const auto& key = each.first;
+    return key.starts_with("waybill.") || key.starts_with("retention.") || key == "cleanup.policy";
+  });
+}
+
 /// @param gone counts as success if an earlier attempt, whose answer was lost, may have caused it
 void send_deletion(admin_api& api, const model::any_request& request, ec gone) {
   const auto [answer, was_repeated] = api.send(request);
@@ -100,11 +108,13 @@ void admin_api::create_topic(const std::string& name, std::uint32_t partitions,
                              const kafka_topic_options& kafka) {
   check_retention(retention);
   const model::create_topic_request request{name, partitions, retention, kept};
-  const auto [answer, was_repeated] =
-      send(retention.trash ? model::erased(model::create_topic_with_trash_request{{request, kafka}})
-           : kafka == kafka_topic_options{}
-               ? model::erased(request)
-               : model::erased(model::create_topic_with_request{request, kafka}));
+  const auto [answer, was_repeated] = send(
+      has_newer_setting(kafka.configs)
+          ? model::erased(model::create_topic_with_settings_request{{request, kafka}})
+      : retention.trash ? model::erased(model::create_topic_with_trash_request{{request, kafka}})
+      : kafka == kafka_topic_options{}
+          ? model::erased(request)
+          : model::erased(model::create_topic_with_request{request, kafka}));
   if (answer)
     return;
   // An earlier attempt, whose answer was lost, may have created it.
@@ -126,7 +136,10 @@ void admin_api::grow_topic(const std::string& name, const growth_options& growth
 }
 
 void admin_api::set_kafka_options(const std::string& name, const kafka_topic_change& change) {
-  ask(*this, model::set_kafka_options_request{name, change});
+  if (has_newer_setting(change.configs))
+    ask(*this, model::set_topic_settings_request{{name, change}});
+  else
+    ask(*this, model::set_kafka_options_request{name, change});
 }
 
 void admin_api::set_replicas(const std::string& name, std::uint32_t replicas, bool allow_single) {

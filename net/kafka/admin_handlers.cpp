@@ -21,6 +21,16 @@ replica_counts default_replicas(const exchange& call) {
   return node.is_clustered() && !is_alone ? replica_counts{3, 2} : replica_counts{1, 1};
 }
 
+settings_form newest_form(const exchange& call) {
+  return call.client.node().has_version(cluster_version_0_4) ? settings_form::current
+                                                             : settings_form::of_0_3;
+}
+
+topic_traits traits_of(const exchange& call, const resolved_topic& topic) {
+  return {topic.may_have_history, call.client.node().bounds().trash.keep.count() > 0,
+          topic.min_in_sync};
+}
+
 bool is_open_topic(const resource& which) {
   return which.type == resource_type::topic && which.outcome.is_ok();
 }
@@ -117,17 +127,6 @@ std::int32_t topic_operations(const frontend::client_context& client, const std:
 
 // ---- Creating -----------------------------------------------------------------------------------
 
-status check_changes(const exchange& call, const resource& topic) {
-  for (const auto& each : topic.changes) {
-    if (each.name == "max.message.bytes" && each.value &&
-        each.what == config_change::operation::set &&
-        call.gateway.options.enforces_max_message_bytes &&
-        !max_message_bytes_of({{std::string{each.name}, std::string{*each.value}}}))
-      return {error::invalid_config, "max.message.bytes must be a whole number of bytes"};
-  }
-  return {};
-}
-
 status check_name(const resource& topic) {
   if (!is_internal_in_kafka(topic.name))
     return {};
@@ -155,30 +154,35 @@ status check_counts(const exchange& call, const resource& topic) {
 /// Gives `topic` its outcome, and the counts and settings that it would have.
 model::create_topic_with_request plan_topic(const exchange& call, resource& topic) {
   const auto& bounds = call.client.node().bounds();
-  config_map configs;
-  for (const auto& each :
-       {check_name(topic), check_counts(call, topic), check_changes(call, topic)})
+  for (const auto& each : {check_name(topic), check_counts(call, topic)})
     if (topic.outcome.is_ok() || topic.outcome.code == error::unknown_topic_or_partition)
       topic.outcome = each;
+  auto plan = plan_creation(topic.changes, newest_form(call), bounds);
   if (topic.outcome.is_ok())
-    topic.outcome = apply_changes(configs, topic.changes);
+    topic.outcome = plan.outcome;
   if (!topic.outcome.is_ok())
     return {};
   const auto least = default_replicas(call);
-  const auto retention = retention_at_creation(configs, bounds.kafka);
   if (topic.partition_count == -1)
     topic.partition_count = static_cast<std::int32_t>(bounds.kafka.partitions);
   topic.replica_count = std::max(topic.replica_count, static_cast<std::int16_t>(least.replicas));
-  const auto min_in_sync = std::max(min_in_sync_of(configs), least.min_in_sync);
+  const auto min_in_sync =
+      std::max(static_cast<std::uint32_t>(
+                   number_of_setting(plan.settings.kafka, topic_keys::min_in_sync).value_or(1)),
+               least.min_in_sync);
   if (std::cmp_greater(min_in_sync, topic.replica_count))
     topic.outcome = {error::invalid_config, "min.insync.replicas exceeds the replication factor"};
   else
-    topic.configs = describe_topic_configs(configs, retention, min_in_sync, bounds);
+    topic.configs = describe_topic_configs(
+        plan.settings,
+        traits_of(call,
+                  {.name = topic.name, .id = {}, .retention = {}, .min_in_sync = min_in_sync}),
+        bounds);
   return {{topic.name,
            static_cast<std::uint32_t>(topic.partition_count),
-           {retention.keep, retention.age, retention.bytes},
+           {},
            {static_cast<std::uint32_t>(topic.replica_count), min_in_sync}},
-          {.partitioner = key_partitioner::murmur2, .configs = std::move(configs)}};
+          {.partitioner = key_partitioner::murmur2, .configs = std::move(plan.change.texts)}};
 }
 
 frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
@@ -236,8 +240,9 @@ void describe_node_configs(const exchange& call, resource& into) {
         {std::string{name}, std::move(value), described_config::origin::node, type});
   };
   const auto least = default_replicas(call);
-  for (const auto& each :
-       describe_topic_configs({}, retention_of({}, bounds.kafka), least.min_in_sync, bounds))
+  const auto usual = plan_creation({}, newest_form(call), bounds).settings;
+  const topic_traits traits{true, bounds.trash.keep.count() > 0, least.min_in_sync};
+  for (const auto& each : describe_topic_configs(usual, traits, bounds))
     if (!each.fallback_name.empty())
       add(each.fallback_name, each.type, each.value);
   const bool is_ipv6 = broker->host.find(':') != std::string::npos;
@@ -262,7 +267,7 @@ void describe_node_configs(const exchange& call, resource& into) {
   add("offset.metadata.max.bytes", int32, std::to_string(commit_metadata_bytes_max));
   const auto expiry = std::chrono::ceil<std::chrono::minutes>(bounds.kafka.group_expiry).count();
   add("offsets.retention.minutes", int32, std::to_string(expiry > 0 ? expiry : INT32_MAX));
-  const auto keep = std::max(retention_of({}, bounds.kafka).keep, bounds.kafka.retain_age);
+  const milliseconds keep{described_retention(usual, traits)};
   add("log.retention.hours", int32,
       std::to_string(std::chrono::ceil<std::chrono::hours>(keep).count()));
   add("log.dirs", text, log_directory_for(call.client));
@@ -400,7 +405,7 @@ frontend::task<> handle_describe_configs(exchange& call) {
   for (std::size_t i = 0; i < views.size(); ++i) {
     auto& each = message.resources[i];
     if (const auto& view = views[i])
-      each.configs = describe_topic_configs(view->kafka.configs, view->retention, view->min_in_sync,
+      each.configs = describe_topic_configs({view->retention, view->kafka}, traits_of(call, *view),
                                             call.client.node().bounds());
     else if (each.outcome.is_ok())
       describe_node_configs(call, each);
@@ -422,12 +427,11 @@ frontend::task<> handle_alter_configs(exchange& call, alteration how) {
       continue;
     auto& each = message.resources[i];
     const auto& now = *views[i];
-    auto plan = plan_alteration({now.kafka.configs, now.retention, now.min_in_sync}, how,
-                                each.changes, call.client.node().bounds());
-    each.outcome = plan.outcome.is_ok() ? check_changes(call, each) : std::move(plan.outcome);
+    auto plan =
+        plan_alteration({now.retention, now.kafka}, traits_of(call, now), how, each.changes);
+    each.outcome = std::move(plan.outcome);
     if (each.outcome.is_ok() && !message.only_validates)
-      calls.add(model::alter_topic_request{each.name, plan.keep, plan.age, plan.bytes,
-                                           std::move(plan.configs)},
+      calls.add(model::alter_topic_request{each.name, std::move(plan.change)},
                 status_receiver(each));
   }
   co_await calls.run();

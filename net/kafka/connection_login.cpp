@@ -130,7 +130,7 @@ void connection::establish() {
   stage_ = login_stage::done;
   set_established();
   dialled_host_ = own_address_of(stream_.socket());
-  producers_.emplace(*client(), gateway_.options);
+  producers_.emplace(*client());
 }
 
 frontend::client_options connection::options_for_login() const {

@@ -11,7 +11,6 @@ struct gateway_options {
   std::uint16_t port = 0; ///< advertised; 0: the listener's
   std::string rack;
   bool auto_create = true;
-  bool enforces_max_message_bytes = false;
 };
 
 [[nodiscard]] frontend::protocol_entry make_protocol(gateway_options options);

@@ -129,7 +129,7 @@ frontend::task<> refuse_compacted(frontend::client_context& client, log_topics& 
                       continue;
                     if (!answer)
                       each.outcome.code = read_error_of(answer.error().code);
-                    else if (is_kept_whole(view->kafka.configs) &&
+                    else if (is_kept_whole(view->kafka) &&
                              each.index < std::ssize(view->partitions))
                       each.outcome.code = error::policy_violation;
                   }

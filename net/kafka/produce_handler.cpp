@@ -4,7 +4,6 @@
 #include "actors/admin/topic_requests.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/kafka_metrics.hpp"
-#include "net/kafka/rules/topic_configs.hpp"
 #include "storage/kafka/batch_options.hpp"
 #include "storage/model/request_names.hpp"
 
@@ -96,19 +95,25 @@ void produce_handler::send_waiting(topic_map::iterator topic) {
 void produce_handler::send(topic_map::iterator topic, const queued_batch& batch) {
   auto& to = topic->second;
   const auto records = batch.partition->records;
-  if (records.size() > to.batch_bytes_max)
+  if (records.size() > to.rules.bytes_max)
     return settle(batch, {error::message_too_large,
                           "the batch has " + std::to_string(records.size()) +
                               " bytes, and max.message.bytes of topic \"" + topic->first +
-                              "\" is " + std::to_string(to.batch_bytes_max)});
+                              "\" is " + std::to_string(to.rules.bytes_max)});
+  const auto now = tls::time_now();
+  if (auto timely =
+          check_timestamps(records, to.rules, now, client_.node().bounds().net.batch_bytes_max);
+      !timely.is_ok())
+    return settle(batch, std::move(timely));
   // This error makes a client read the metadata. Only an idempotent one surely repeats in order.
   if (std::exchange(to.has_grown, false) && sequence_of(*batch.partition))
     return settle(batch, {error::not_leader_or_follower, "the topic has more partitions now"});
   const auto* const lowest = lowest_refused(batch);
   const batch_options options{
       std::max(batch.of->room_deadline - client_.on().now(), milliseconds{0}),
-      to.has_append_time ? tls::time_now().time_since_epoch().count() : 0,
-      lowest && lowest->is_unknown && lowest->sequence == sequence_of(*batch.partition)};
+      to.rules.has_append_time ? now.time_since_epoch().count() : 0,
+      lowest && lowest->is_unknown && lowest->sequence == sequence_of(*batch.partition),
+      to.rules.needs_keys};
   ++to.in_flight;
   to.producer->publish(
       {static_cast<std::uint32_t>(batch.partition->index), options.number(), options.previous(),
@@ -141,12 +146,8 @@ void produce_handler::read_settings(topic_map::iterator topic) {
                 if (alive.expired())
                   return;
                 auto& to = topic->second;
-                if (answer) {
-                  const auto& configs = (*answer)->kafka.configs;
-                  to.has_append_time = has_append_time(configs);
-                  if (options_.enforces_max_message_bytes)
-                    to.batch_bytes_max = max_message_bytes_of(configs).value_or(UINT64_MAX);
-                }
+                if (answer)
+                  to.rules = batch_rules_of((*answer)->kafka);
                 to.is_opening = false;
                 to.settings_expire = client_.on().now() + settings_valid_for;
                 send_waiting(topic);

@@ -3,8 +3,8 @@
 #pragma once
 
 #include "net/frontend/client_context.hpp"
-#include "net/kafka/gateway.hpp"
 #include "net/kafka/rules/log_messages.hpp"
+#include "net/kafka/rules/topic_configs.hpp"
 
 namespace waybill::kafka {
 
@@ -25,9 +25,8 @@ struct pending_produce {
 /// Destroying it drops the pending callbacks.
 class produce_handler {
 public:
-  /// Both outlive this.
-  produce_handler(frontend::client_context& client, const gateway_options& options)
-      : client_{client}, options_{options} {}
+  /// It outlives this.
+  explicit produce_handler(frontend::client_context& client) : client_{client} {}
   void handle(const std::shared_ptr<pending_produce>& produce);
 
 private:
@@ -42,8 +41,7 @@ private:
     std::size_t in_flight = 0;
     bool is_opening = false; ///< or reading the settings
     bool is_stale = false;   ///< its topic is gone, and another may have the name
-    bool has_append_time = false;
-    std::uint64_t batch_bytes_max = UINT64_MAX;
+    batch_rules rules{};
     milliseconds settings_expire{};
     topic_id id{};
     std::uint32_t partitions = 0; ///< when the producer was opened
@@ -74,7 +72,6 @@ private:
   void finish(pending_produce& produce);
 
   frontend::client_context& client_;
-  const gateway_options& options_;
   topic_map topics_;
   milliseconds gaps_expected_until_{}; ///< after a refusal that the client will retry
   std::map<stream_key, refused_batch> refused_;

@@ -48,6 +48,15 @@ struct set_kafka_options_request {
   std::string name;
   kafka_topic_change change;
 };
+// These two have settings that a node of release 0.3.0 would store, and not obey.
+struct create_topic_with_settings_request {
+  WAYBILL_ANSWERED_BY(none);
+  create_topic_with_request plain;
+};
+struct set_topic_settings_request {
+  WAYBILL_ANSWERED_BY(none);
+  set_kafka_options_request plain;
+};
 struct list_topics_request {
   WAYBILL_ANSWERED_BY(std::vector<topic_info>);
 };

@@ -52,8 +52,9 @@ WAYBILL_TABLE(
             .one_of("fnv1a murmur2"),
         WAYBILL_FIELD(fetch_ignores_times, "fetchIgnoresTimes", "fetch_ignores_times",
                       "Kafka's consumers get delayed and expired messages like any others"),
-        WAYBILL_FIELD(configs, "configs", "kafka_configs", "Stored for Kafka's clients")
+        WAYBILL_FIELD(configs, "configs", "kafka_configs", "The other settings, by Kafka's names")
             .sent_with("name value"),
+        WAYBILL_WIRE(form, "form"),
     });
 
 WAYBILL_TABLE(kafka_topic_change, "", "",
@@ -130,6 +131,9 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(created, "created", "created"),
         model::computed<model::held_messages>("held_messages"),
         WAYBILL_FIELD(retention, "retention", "retention"),
+        WAYBILL_FIELD(history, "historyMs", "history_ms",
+                      "Settled messages can be replayed this long, as far as the disk allows; 0 if "
+                      "the topic has no history"),
         WAYBILL_WIRE(local, "local"),
         model::computed<durability_of>("durability").one_of("replicated local"),
         WAYBILL_FIELD(replicas, "replicas", "replicas", "Wanted for each partition; 0 if unknown"),
@@ -187,6 +191,9 @@ WAYBILL_CALL(create_topic_with_request, "createTopicWith",
              {WAYBILL_WIRE(topic, "."), WAYBILL_WIRE(kafka, "kafka")});
 WAYBILL_CALL(set_kafka_options_request, "setKafkaOptions",
              {WAYBILL_WIRE(name, "name"), WAYBILL_WIRE(change, ".")});
+WAYBILL_CALL(create_topic_with_settings_request, "createTopicWithSettings",
+             {WAYBILL_WIRE(plain, ".")});
+WAYBILL_CALL(set_topic_settings_request, "setTopicSettings", {WAYBILL_WIRE(plain, ".")});
 WAYBILL_CALL(grow_topic_request, "growTopic",
              {WAYBILL_WIRE(name, "name"), WAYBILL_WIRE(growth, ".")});
 WAYBILL_METHOD(list_topics_request, "listTopics");

@@ -62,7 +62,7 @@ inline constexpr std::array<std::string_view, 2> partitioner_names{"fnv1a", "mur
 /// A change of `kafka_topic_options`. What it does not name stays.
 struct kafka_topic_change {
   std::optional<bool> fetch_ignores_times{};
-  std::map<std::string, std::string> configs{}; ///< an empty value removes the config
+  std::map<std::string, std::string> configs{}; ///< an empty value means the default
 };
 struct growth_options {
   std::uint32_t partitions = 0; ///< the new count
@@ -107,6 +107,8 @@ struct topic_info {
   kafka_topic_options kafka{};
   std::string former_name{};      ///< of a deleted topic in the trash; otherwise empty
   count_history earlier_counts{}; ///< of its partitions, if it has grown
+  /// In effect; 0: none. `waybill.history.ms` in `kafka.configs` sets it.
+  milliseconds history{};
 };
 /// The messages to purge from one partition.
 struct purge_choice {

@@ -230,6 +230,9 @@ result<std::size_t> measure(std::string_view records, const batch_header& header
   for (std::uint32_t i = 0; i < header.records; ++i) {
     if (!record.read(in, header, limits.batch_bytes_max))
       return failure{ec::malformed_batch, record_name(i) + " is missing or malformed"};
+    if (limits.needs_keys && record.key.empty() && !record.fields.has_empty_key)
+      return failure{ec::malformed_batch,
+                     record_name(i) + " has no key, which a compacted topic needs"};
     if (record.content_bytes > limits.message_bytes_max)
       return failure{ec::message_too_large,
                      record_name(i) + " has " + std::to_string(record.content_bytes) +
@@ -283,7 +286,38 @@ result<converted_batch> convert_plain(std::string_view records, const batch_head
   return converted;
 }
 
+std::optional<timestamp_range> plain_timestamps(std::string_view records,
+                                                const batch_header& header) {
+  std::optional<timestamp_range> range;
+  for (field_reader all{records}; all.left() > 0;) {
+    field_reader in{all.bytes()};
+    in.skip_byte();
+    const auto time =
+        static_cast<std::int64_t>(in.plus(static_cast<std::uint64_t>(header.first_timestamp)));
+    if (!in.good())
+      return std::nullopt;
+    if (time == -1) // it has none
+      continue;
+    const wall_time at{std::chrono::milliseconds{std::max<std::int64_t>(time, 0)}};
+    range = range ? timestamp_range{std::min(range->lowest, at), std::max(range->highest, at)}
+                  : timestamp_range{at, at};
+  }
+  return range;
+}
+
 } // namespace
+
+std::optional<timestamp_range> timestamps_of(std::string_view record_batch,
+                                             std::size_t plain_bytes_max) {
+  const auto header = read_batch_header(record_batch);
+  if (!header)
+    return std::nullopt;
+  const auto records = record_batch.substr(batch_header::bytes);
+  if (header->compression == codec::none)
+    return plain_timestamps(records, *header);
+  const auto plain = decompress(header->compression, records, plain_bytes_max);
+  return plain ? plain_timestamps(plain->bytes, *header) : std::nullopt;
+}
 
 result<converted_batch> convert(std::string_view record_batch, const conversion_limits& limits,
                                 std::int64_t append_time) {

@@ -11,6 +11,7 @@ struct conversion_limits {
   std::size_t records_max = 0;
   std::size_t message_bytes_max = 0; ///< as in `batch_limits`
   std::size_t batch_bytes_max = 0;   ///< of the converted batch, before compression
+  bool needs_keys = false;           ///< a record with a null key is malformed
 };
 
 struct converted_batch {
@@ -39,6 +40,13 @@ struct converted_batch {
 [[nodiscard]] result<converted_batch> convert(std::string_view record_batch,
                                               const conversion_limits& limits,
                                               std::int64_t append_time = 0);
+
+struct timestamp_range {
+  wall_time lowest, highest;
+};
+/// Of a producer's batch. None: it is malformed or too large, or no record has a timestamp.
+[[nodiscard]] std::optional<timestamp_range> timestamps_of(std::string_view record_batch,
+                                                           std::size_t plain_bytes_max);
 
 struct encoding_options {
   message_offset first_offset{}; ///< of the stored batch

@@ -26,24 +26,24 @@ compaction_settings::duration* duration_named(compaction_settings& of, std::stri
   return name == "segment.ms" ? &of.small_lag_max : nullptr;
 }
 
-/// @returns as `expected_compaction_value`
-const char* take_setting(compaction_settings& into, std::string_view name, std::string_view value) {
+/// @returns false: the value is not valid
+bool take_setting(compaction_settings& into, std::string_view name, std::string_view value) {
   const auto number = setting_number<std::int64_t>(value);
   if (auto* const duration = duration_named(into, name)) {
     if (!number)
-      return "a whole number of milliseconds, at least 0";
+      return false;
     *duration = compaction_settings::duration{*number};
   } else if (name == "segment.bytes") {
     if (!number)
-      return "a whole number of bytes";
+      return false;
     into.dirty_bytes_min = std::min(into.dirty_bytes_min, static_cast<std::uint64_t>(*number));
   } else if (name == "min.cleanable.dirty.ratio") {
     const auto ratio = setting_number<double>(value);
     if (!ratio || *ratio > 1)
-      return "a number from 0 to 1";
+      return false;
     into.dirty_ratio_min = *ratio;
   }
-  return nullptr;
+  return true;
 }
 
 } // namespace
@@ -57,17 +57,12 @@ bool is_compacted(const kafka_topic_options& topic) {
   return words.find(",compact,") != std::string::npos;
 }
 
-const char* expected_compaction_value(std::string_view name, std::string_view value) {
-  compaction_settings unused;
-  return take_setting(unused, name, value);
-}
-
 std::optional<compaction_settings> compaction_of(const kafka_topic_options& topic) {
   if (!is_compacted(topic))
     return std::nullopt;
   compaction_settings settings;
   for (const auto& [name, value] : topic.configs)
-    if (take_setting(settings, name, value) != nullptr)
+    if (!take_setting(settings, name, value))
       return std::nullopt;
   return settings;
 }

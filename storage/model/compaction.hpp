@@ -26,9 +26,7 @@ struct compaction_settings {
 
 /// Whether a topic's `cleanup.policy` includes `compact`.
 [[nodiscard]] bool is_compacted(const kafka_topic_options& topic);
-/// What the value must be; null: it is valid, or no setting of compaction.
-[[nodiscard]] const char* expected_compaction_value(std::string_view name, std::string_view value);
-/// None: the topic is not compacted, or has an invalid setting, which releases before 0.3.0 stored.
+/// None: the topic is not compacted, or has an invalid setting, which release 0.3.0 has stored.
 [[nodiscard]] std::optional<compaction_settings> compaction_of(const kafka_topic_options& topic);
 
 /// The messages that compaction has left out.

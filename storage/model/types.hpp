@@ -166,11 +166,27 @@ enum class key_partitioner : std::uint8_t {
 [[nodiscard]] std::uint32_t partition_of_key(std::string_view key, std::uint32_t partitions,
                                              key_partitioner by) noexcept;
 
+/// How a topic's settings are stored. Numbers are in the coordinator's records and on the wire.
+enum class settings_form : std::uint8_t {
+  /// Before cluster version 12: Kafka's retention is stored beside Waybill's, a compacted topic has
+  /// a `keep` that is derived, and any name may have any value.
+  of_0_3 = 0,
+  current = 1
+};
+/// Who changes a topic's settings.
+enum class settings_source : std::uint8_t {
+  native,
+  kafka,          ///< a policy with `delete` brings suspended maxima into effect
+  kafka_replacing ///< and Kafka's settings that are not named get their defaults
+};
+
 /// The settings of a topic that matter to Kafka's clients.
 struct kafka_topic_options {
   key_partitioner partitioner = key_partitioner::fnv1a; ///< never changes
   bool fetch_ignores_times = false; ///< Fetch returns delayed and expired messages like any others
-  std::map<std::string, std::string> configs{}; ///< as Kafka's clients have set them
+  std::map<std::string, std::string>
+      configs{};                              ///< all settings that have no member, by Kafka's name
+  settings_form form = settings_form::of_0_3; ///< ignored in a request
   friend bool operator==(const kafka_topic_options&, const kafka_topic_options&) = default;
 };
 

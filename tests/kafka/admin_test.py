@@ -4,6 +4,7 @@
 Example: tests/kafka/admin_test.py --bin build/release/apps
 """
 import contextlib
+import json
 import socket
 import struct
 import sys
@@ -14,7 +15,7 @@ from confluent_kafka import KafkaError, TopicPartition  # type: ignore[import]
 from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from support.checks import TIMEOUT, must  # noqa: E402
+from support.checks import TIMEOUT, must, until  # noqa: E402
 from support.kafka_brokers import (consumer, create_topic, kafka_node, produce, read_partition, refusal, run_cases,  # noqa: E402
                                    values_of, watermarks)
 from support.programs import Node, parse_bin  # noqa: E402
@@ -40,13 +41,44 @@ def nothing_unread_is_dropped_unless_asked_for(node: Node) -> None:
     produce(node.kafka, "automatic", "a")
     create_topic(node.kafka, "plain")
     for topic in ("automatic", "plain"):
-        must(f"{topic} keeps a week, and has no maximum", retention(node, topic) == (7 * DAY, 0, 0), topics(node))
+        must(f"{topic} has a week of history, and no maximum",
+             retention(node, topic) == (0, 0, 0) and topics(node)[topic]["history_ms"] == 7 * DAY, topics(node))
     create_topic(node.kafka, "bounded", settings={"retention.ms": str(DAY), "retention.bytes": str(2**30)})
     must("retention is as asked for", retention(node, "bounded") == (DAY, DAY, 2**30), topics(node))
-    for topic, settings in {"endless": {"retention.ms": "-1"}, "compact": {"cleanup.policy": "compact"}}.items():
-        create_topic(node.kafka, topic, settings=settings)
-        keep, *maxima = retention(node, topic)
-        must(f"{topic} is kept whole", keep >= 36_500 * DAY and maxima == [0, 0], topics(node))
+    create_topic(node.kafka, "endless", settings={"retention.ms": "-1"})
+    node.waybill.call("topic", "create", "always", "--kafka-config", "retention.ms=-1")
+    for topic in ("endless", "always"):
+        must(f"{topic} is kept whole, and says so once",
+             retention(node, topic) == (36_500 * DAY, 0, 0) and not topics(node)[topic]["kafka_configs"], topics(node))
+    create_topic(node.kafka, "compact", settings={"cleanup.policy": "compact", "retention.ms": "5"})
+    must("compaction alone has no maximum", retention(node, "compact") == (0, 0, 0), topics(node))
+
+
+def a_compacted_topic_keeps_its_last_values(node: Node) -> None:
+    node.waybill.call("topic", "create", "prices", "--history", "0", "--kafka-config", "cleanup.policy=compact")
+    node.waybill.call("publish", "prices", "--key", "lamp", lines=["20"])
+    for group in ("first", "second"):
+        must(f"the {group} group gets it", "20" in node.waybill.call("consume", "prices", "--group", group, "--max", "1"))
+
+
+def history_is_a_setting(node: Node) -> None:
+    def history(topic: str = "replayed") -> int:
+        return int(topics(node)[topic]["history_ms"])
+
+    def apply(definitions: object) -> None:
+        (file := node.work / "definitions.json").write_text(json.dumps(definitions))
+        node.waybill.call("apply", file, "--yes")
+    node.waybill.call("topic", "create", "replayed", "--history", "1d")
+    node.waybill.call("topic", "create", "alike", "--like", "replayed")
+    must("it is set, and copied", history() == history("alike") == DAY, topics(node))
+    exported = [each for each in json.loads(node.waybill.call("definitions", "export"))["topics"] if each["topic"] == "replayed"]
+    must("it is exported", exported[0]["history"] == "24h" and "kafka_configs" not in exported[0], exported)
+    apply({"topics": [{"topic": "replayed"}], "amqp": {"queues": [{"name": "jobs"}]}})
+    must("definitions without it mean the default", history() == 7 * DAY, topics(node))
+    until("a queue has none", lambda: history("jobs") == 0)
+    must("and cannot get any", node.waybill.try_call("topic", "set", "jobs", "--history", "1d")[0] != 0)
+    node.waybill.call("topic", "set", "replayed", "--trash", "0")
+    must("nor has a topic without a trash", history() == 0, topics(node))
 
 
 def altered_settings_outlast_a_restart(node: Node) -> None:
@@ -82,7 +114,7 @@ def alter_incrementally(node: Node, topic: str, settings: dict[str, str]) -> Non
 
 def settings_that_are_sent_back_drop_nothing(node: Node) -> None:
     native: dict[str, tuple[list[str], int]] = {
-        "releasing": ([], 0), "keeping": (["--keep", "1d"], DAY),
+        "releasing": (["--history", "0"], 0), "keeping": (["--keep", "1d"], 7 * DAY),
         "limited": (["--keep", "1d", "--retain-age", "2d", "--retain-bytes", "1GiB"], 2 * DAY)}
     for topic, (options, shown) in native.items():
         node.waybill.call("topic", "create", topic, *options)
@@ -95,13 +127,15 @@ def settings_that_are_sent_back_drop_nothing(node: Node) -> None:
     node.waybill.call("topic", "set", "outdated", "--retain-age", "0")
 
     def stored(topic: str) -> object:
-        return {name: value for name, value in topics(node)[topic].items() if name not in ("partitions", "backlog")}
+        return [topics(node)[topic][name] for name in ("retention", "history_ms")]
+    create_topic(node.kafka, "mirror")
     for topic in [*native, *of_kafka]:
         before, described = stored(topic), described_settings(node, topic)
-        alter_incrementally(node, topic, {"retention.ms": described["retention.ms"]})
         alter_incrementally(node, topic, described)
         ask(node, "alter_configs", ConfigResource("topic", topic, described))
         must(f"{topic} is as it was", stored(topic) == before and described_settings(node, topic) == described, stored(topic))
+        ask(node, "alter_configs", ConfigResource("topic", "mirror", described))
+        must("another topic becomes like it", stored("mirror") == before, (topic, stored("mirror")))
         kept = retention(node, topic)
         ask(node, "alter_configs", ConfigResource("topic", topic, described | {"compression.type": "lz4"}))
         must("another setting changes alone", retention(node, topic) == kept
@@ -110,6 +144,8 @@ def settings_that_are_sent_back_drop_nothing(node: Node) -> None:
         settings = described_settings(node, "releasing") | {"cleanup.policy": policy}
         ask(node, "alter_configs", ConfigResource("topic", "releasing", settings))
         must("a described value sets no limit with a new policy", described_settings(node, "releasing")["retention.ms"] == "-1")
+    alter_incrementally(node, "default", {"retention.ms": described_settings(node, "default")["retention.ms"]})
+    must("retention.ms alone is obeyed", retention(node, "default") == (7 * DAY, 7 * DAY, 0), stored("default"))
 
 
 def a_refused_topic_is_not_created(node: Node) -> None:
@@ -121,6 +157,8 @@ def a_refused_topic_is_not_created(node: Node) -> None:
                         (KafkaError.INVALID_REPLICATION_FACTOR, NewTopic("new", 1, 3)),
                         (KafkaError.INVALID_REPLICA_ASSIGNMENT, NewTopic("new", 1, replica_assignment=[[1]])),
                         (KafkaError.INVALID_CONFIG, NewTopic("new", 1, config={"retention.ms": "soon"})),
+                        (KafkaError.INVALID_CONFIG, NewTopic("new", 1, config={"cleanup.polciy": "compact"})),
+                        (KafkaError.INVALID_CONFIG, NewTopic("new", 1, config={"remote.storage.enable": "true"})),
                         (KafkaError.INVALID_CONFIG, NewTopic("new", 1, config={"message.timestamp.type": "AnyTime"}))]:
         for validate_only in (True, False):
             error = refusal(lambda: ask(node, "create_topics", topic, validate_only=validate_only))
@@ -152,7 +190,7 @@ def delete_records(node: Node, topic: str, before: int) -> tuple[int, ...]:
 def a_compacted_topic_keeps_its_records(node: Node) -> None:
     for topic, policy, answer in (("table", "compact", (-1, KafkaError.POLICY_VIOLATION)), ("window", "compact,delete", (2, 0))):
         create_topic(node.kafka, topic, settings={"cleanup.policy": policy})
-        produce(node.kafka, topic, "ab")
+        produce(node.kafka, topic, [{"key": each, "value": each} for each in "ab"])
         must(f"DeleteRecords with {policy} gets {answer}", delete_records(node, topic, -1) == answer)
     must("the records are there", watermarks(node.kafka, "table") == (0, 2))
     must("a missing topic is unknown", delete_records(node, "missing", -1)[1] == KafkaError.UNKNOWN_TOPIC_OR_PART)
@@ -179,4 +217,5 @@ if __name__ == "__main__":
     with kafka_node(parse_bin(__doc__)) as started:
         run_cases(started, nothing_unread_is_dropped_unless_asked_for, altered_settings_outlast_a_restart,
                   settings_that_are_sent_back_drop_nothing, a_compacted_topic_keeps_its_records,
+                  a_compacted_topic_keeps_its_last_values, history_is_a_setting,
                   a_refused_topic_is_not_created, a_deleted_topic_leaves_no_records_or_commits, deleted_records_stay_deleted)

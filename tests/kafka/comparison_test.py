@@ -30,7 +30,6 @@ SCENARIOS: dict[str, Scenario] = {
 EXPECTED = Path(__file__).with_name("comparison_expected.txt")
 MANUAL = [Path(__file__).resolve().parents[2] / "docs" / each
           for each in ("moving-from-kafka.md", "internals/kafka-protocol.md")]
-NODE_FLAGS = ("--kafka.enforce-max-message-bytes=true",)
 
 
 @dataclass(frozen=True)
@@ -103,7 +102,7 @@ def main() -> None:
     expected = {name: each for name, each in read_expected().items() if not options.only or name.split(".")[0] in scenarios}
     with real_kafka(options.cache) as address:
         kafka, kafka_failures = observe(address, scenarios)
-    with kafka_node(options.bin, *NODE_FLAGS) as node:
+    with kafka_node(options.bin) as node:
         waybill, waybill_failures = observe(node.kafka, scenarios)
         audit_passes(node.waybill)
     if options.verbose:

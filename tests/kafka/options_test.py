@@ -40,7 +40,9 @@ def sets_options(cluster: Cluster) -> None:
     cluster.call("topic", "create", "prices", "--partitioner", "murmur2", "--keep", "36500d", "--kafka-config", "segment.ms=9")
     cluster.call("topic", "set", "prices", "--fetch-ignores-times", "--kafka-config", "segment.ms=",
                  "--kafka-config", "cleanup.policy=compact,delete")
-    for config, reason in ("large=" + "x" * 4096, "more than 4096"), ("binary=\udcff", "UTF-8"), ("no name=1", "NAME=VALUE"):
+    for config, reason in (("message.format.version=" + "x" * 4096, "at most 256"), ("message.format.version=\udcff", "ASCII"),
+                           ("cleanup.polciy=compact", "no setting"), ("segment.ms=abc", "whole number"),
+                           ("no name=1", "NAME=VALUE")):
         status, said = cluster.try_call("topic", "set", "prices", "--kafka-config", config)
         must(f"a config is refused: {reason}", status != 0 and reason in in_one_line(said), said)
     cluster.call("topic", "set", "prices", "--retain-bytes", "1GB")

@@ -35,6 +35,7 @@ READ, WRITE, ALLOW = 3, 4, 3
 BOOLEAN, STRING, INT, LONG, DOUBLE, LIST = 1, 2, 3, 5, 6, 7
 SET_ON_TOPIC = 1  # the source of a setting
 UNKNOWN_TOPIC_OR_PARTITION, MESSAGE_TOO_LARGE, TOPIC_AUTHORIZATION_FAILED, SECURITY_DISABLED = 3, 10, 29, 54
+INVALID_TIMESTAMP, INVALID_RECORD = 32, 87
 TOPIC_SETTINGS = {
     "cleanup.policy": LIST, "compression.type": STRING, "delete.retention.ms": LONG, "file.delete.delay.ms": LONG,
     "flush.messages": LONG, "flush.ms": LONG, "index.interval.bytes": INT, "max.compaction.lag.ms": LONG,
@@ -232,12 +233,22 @@ def codes_around_the_size_limit(node: Node) -> list[int]:
             ("unlimited", batch(bytes(2001))))]
 
 
-def the_size_limit_has_no_effect_by_default(node: Node) -> None:
-    must("all batches are stored", (codes := codes_around_the_size_limit(node)) == [0] * 4, codes)
-
-
-def the_size_limit_is_enforced_on_request(node: Node) -> None:
+def the_size_limit_is_enforced(node: Node) -> None:
     must("a larger batch is refused", (codes := codes_around_the_size_limit(node)) == [0, MESSAGE_TOO_LARGE, 0, 0], codes)
+
+
+def timestamps_and_keys_are_checked(node: Node) -> None:
+    """These batches have no keys, and a timestamp of 1970."""
+    day = "86400000"
+    cases = [({"message.timestamp.before.max.ms": day}, INVALID_TIMESTAMP), ({"message.timestamp.after.max.ms": day}, 0),
+             ({"message.timestamp.difference.max.ms": day}, INVALID_TIMESTAMP),
+             ({"message.timestamp.before.max.ms": day, "message.timestamp.type": "LogAppendTime"}, 0),
+             ({"cleanup.policy": "compact"}, INVALID_RECORD)]
+    for number, (settings, code) in enumerate(cases):
+        create_topic(node.kafka, f"checked-{number}", 1, settings)
+        with WireClient(node.kafka) as client:
+            codes = [client.produce(f"checked-{number}", records_batch([b"a", b"b"], codec))[0] for codec in (0, 1)]
+        must(f"{settings} gives {code}", codes == [code, code], codes)
 
 
 def a_refused_batch_does_not_end_its_request(node: Node) -> None:
@@ -256,10 +267,8 @@ def main() -> None:
         run_cases(node, the_apis_are_listed, log_directories_have_the_sizes_of_partitions, producers_are_described,
                   settings_have_types_and_synonyms, described_settings_can_be_sent_back, a_topic_can_have_the_time_of_the_append,
                   produce_has_the_start_of_the_log, kafkas_internal_topics_are_never_created,
-                  the_size_limit_has_no_effect_by_default, without_users_there_are_no_acls, grants_are_shown_as_acls,
-                  a_monitor_gets_offsets_but_no_records)
-    with kafka_node(binaries, "--kafka.enforce-max-message-bytes=true") as node:
-        run_cases(node, the_size_limit_is_enforced_on_request, a_refused_batch_does_not_end_its_request)
+                  the_size_limit_is_enforced, timestamps_and_keys_are_checked, a_refused_batch_does_not_end_its_request,
+                  without_users_there_are_no_acls, grants_are_shown_as_acls, a_monitor_gets_offsets_but_no_records)
 
 
 if __name__ == "__main__":

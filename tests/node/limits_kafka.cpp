@@ -196,8 +196,6 @@ void add_kafka_drivers(limit_drivers& to) {
   using std::chrono::steady_clock;
   add_kafka_driver(to, "kafka.partitions=3",
                    [](kafka_scene& s) { CHECK(s.topic().partitions.size() == 3); });
-  add_kafka_driver(to, "kafka.keep=90s",
-                   [](kafka_scene& s) { CHECK(s.topic().retention.keep == 90s); });
   add_kafka_driver(to, "kafka.retain-age=90s",
                    [](kafka_scene& s) { CHECK(s.topic().retention.age == 90s); });
   add_kafka_driver(to, "kafka.group-expiry=1s", [](kafka_scene& s) {

@@ -2,10 +2,8 @@
 #include "actors/partition/supervising/topic_desk.hpp"
 
 #include "actors/partition/supervising/supervisor_state.hpp"
-#include "actors/rules/delivery/retention.hpp"
 #include "actors/rules/replication/spread.hpp"
 #include "actors/rules/serving/transaction_requests.hpp"
-#include "storage/model/text_encoding.hpp"
 
 #include <algorithm>
 #include <random>
@@ -17,46 +15,49 @@ namespace {
 
 constexpr std::uint32_t replicas_default = 3;
 constexpr std::uint32_t min_in_sync_default = 2;
-constexpr std::size_t kafka_configs_bytes_max = 4'096; ///< of one topic's names and values
 
 topic_id draw_topic_id() {
   std::random_device source;
   return topic_id{(std::uint64_t{source()} << 32) | source()};
 }
 
-retention_settings changed_retention(retention_settings now, const retention_update& change) {
-  now.keep = change.keep.value_or(now.keep);
-  now.age = change.age.value_or(now.age);
-  now.bytes = change.bytes.value_or(now.bytes);
-  now.trash = change.trash.value_or(now.trash);
-  return now;
+/// The members of a request, by the keys of the table.
+settings_change settings_change_of(const topic_update& update) {
+  settings_change change{.from = update.from};
+  auto& texts = change.texts;
+  for (const auto& [key, text] : update.kafka_configs)
+    texts[key] = text.value_or("");
+  const auto& retention = update.retention;
+  if (retention.keep)
+    texts[topic_keys::keep] = std::to_string(retention.keep->count());
+  if (retention.age)
+    texts[topic_keys::age] = std::to_string(retention.age->count());
+  if (retention.bytes)
+    texts[topic_keys::bytes] = std::to_string(*retention.bytes);
+  if (const auto& trash = retention.trash)
+    texts[topic_keys::trash] = *trash ? std::to_string((*trash)->count()) : "";
+  if (update.fetch_ignores_times)
+    texts[topic_keys::fetch_ignores_times] = *update.fetch_ignores_times ? "true" : "";
+  return change;
 }
 
-kafka_topic_options changed_kafka_options(kafka_topic_options now, const topic_update& change) {
-  now.fetch_ignores_times = change.fetch_ignores_times.value_or(now.fetch_ignores_times);
-  for (const auto& [name, value] : change.kafka_configs)
-    if (value)
-      now.configs[name] = *value;
-    else
-      now.configs.erase(name);
-  return now;
-}
-
-std::optional<failure> check_kafka_options(const kafka_topic_options& options) {
-  if (options.partitioner > key_partitioner::murmur2)
-    return failure{ec::bad_argument, "a topic's partitioner must be fnv1a or murmur2"};
-  std::size_t bytes = 0;
-  for (const auto& [name, value] : options.configs) {
-    if (!is_valid_name(name) || !is_utf8(value))
-      return failure{ec::bad_argument, "a topic's Kafka config needs a name of 1 to 128 characters "
-                                       "of a-z A-Z 0-9 . _ -, and a value in UTF-8"};
-    bytes += name.size() + value.size();
-  }
-  if (bytes > kafka_configs_bytes_max)
-    return failure{ec::limit_reached, "the topic's Kafka configs would have " +
-                                          std::to_string(bytes) + " bytes, more than " +
-                                          std::to_string(kafka_configs_bytes_max) +
-                                          ": remove some"};
+/// The change would make a maximum or compaction the newest that another node may know to be
+/// lifted.
+std::optional<failure> check_in_doubt(const topic_settings& before, const topic_settings& after,
+                                      const setting_texts& given) {
+  const auto names = [&given](const char* own, const char* kafkas) {
+    return given.contains(own) || given.contains(kafkas);
+  };
+  if ((after.retention.age.count() > 0 && !names(topic_keys::age, topic_keys::retention_ms)) ||
+      (after.retention.bytes > 0 && !names(topic_keys::bytes, topic_keys::retention_bytes)))
+    return failure{ec::overloaded,
+                   "this node cannot tell yet whether the topic's maximum retention "
+                   "is current: try again, or set that too"};
+  // It must remain possible to lift a maximum.
+  if (before.retention.age.count() == 0 && before.retention.bytes == 0 &&
+      is_compacted(after.kafka) && !names(topic_keys::compact, topic_keys::policy))
+    return failure{ec::overloaded, "this node cannot tell yet whether the topic is still "
+                                   "compacted: try again, or turn that off first"};
   return std::nullopt;
 }
 
@@ -150,8 +151,8 @@ std::optional<failure> topic_desk::check_create(const std::string& name,
         return failure{ec::partition_offline,
                        "this node has replicas of " + name +
                            " that await adoption: run `waybill cluster adopt`, and try again"};
-  if (auto why = check_kafka_options(wish.kafka))
-    return why;
+  if (wish.kafka.partitioner > key_partitioner::murmur2)
+    return failure{ec::bad_argument, "a topic's partitioner must be fnv1a or murmur2"};
   return check_replicas(wish);
 }
 
@@ -217,16 +218,18 @@ void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void
     wish.min_in_sync = std::min(wish.replicas, min_in_sync_default);
   if (const auto why = check_create(name, wish))
     return answer(*why);
-  const topic_record record{.id = draw_topic_id(),
-                            .partitions = wish.partitions,
-                            .created = all_.scope.now().wall,
-                            .retention = changed_retention({}, wish.retention),
-                            .min_in_sync = wish.min_in_sync,
-                            .confirms = wish.confirms,
-                            .replicas = wish.replicas,
-                            .kafka = wish.kafka};
-  if (auto why = objection_to(record.retention))
-    return answer(failure{ec::bad_argument, *std::move(why)});
+  topic_record record{.id = draw_topic_id(),
+                      .partitions = wish.partitions,
+                      .created = all_.scope.now().wall,
+                      .min_in_sync = wish.min_in_sync,
+                      .confirms = wish.confirms,
+                      .replicas = wish.replicas,
+                      .kafka = {.partitioner = wish.kafka.partitioner}};
+  const topic_update first{.retention = wish.retention,
+                           .fetch_ignores_times = wish.kafka.fetch_ignores_times,
+                           .kafka_configs = {wish.kafka.configs.begin(), wish.kafka.configs.end()}};
+  if (const auto changed = change_settings(name, record, first); !changed)
+    return answer(changed);
   all_.topics.reserve(name, record);
   creators_[name] = std::move(answer);
   if (!is_clustered)
@@ -294,6 +297,17 @@ void topic_desk::answer_creator(const std::string& name, const result<void>& out
 
 // ---- Changing -----------------------------------------------------------------------------------
 
+result<void> topic_desk::change_settings(const std::string& name, topic_record& record,
+                                         const topic_update& change) const {
+  auto next = changed_settings(all_.topics.settings_of(record), settings_change_of(change),
+                               all_.topics.traits_of(name, record));
+  if (!next)
+    return next.error();
+  record.retention = next->retention;
+  record.kafka = std::move(next->kafka);
+  return {};
+}
+
 void topic_desk::change_record(const std::string& name, topic_id id,
                                std::function<void(topic_record&)> change, answer_to<void> then) {
   all_.scope.get(topic_key(name),
@@ -323,28 +337,14 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
                                                 const topic_update& change) const {
   if (t.partitions.empty())
     return failure{ec::overloaded, "the topic is being changed; try again"};
-  if (auto why = objection_to(changed_retention(t.record.retention, change.retention)))
-    return failure{ec::bad_argument, *std::move(why)};
-  // The change would make a limit the newest that another node may know to be lifted.
-  if (const auto& now = t.record.retention; all_.scope.is_clustered() &&
-                                            all_.topics.is_in_doubt() &&
-                                            ((now.age.count() > 0 && !change.retention.age) ||
-                                             (now.bytes > 0 && !change.retention.bytes)))
-    return failure{ec::overloaded,
-                   "this node cannot tell yet whether the topic's maximum retention "
-                   "is current: try again, or set that too"};
-  // Likewise for compaction. But it must remain possible to lift a maximum.
-  if (all_.scope.is_clustered() && all_.topics.is_in_doubt() &&
-      t.record.retention.age.count() == 0 && t.record.retention.bytes == 0 &&
-      is_compacted(changed_kafka_options(t.record.kafka, change)) &&
-      !is_compacted(changed_kafka_options({}, change)))
-    return failure{ec::overloaded, "this node cannot tell yet whether the topic is still "
-                                   "compacted: try again, or turn that off first"};
-  if (const auto next = changed_kafka_options(t.record.kafka, change); next != t.record.kafka)
-    if (auto why = check_kafka_options(next))
+  auto next = t.record;
+  if (const auto changed = change_settings(t.name, next, change); !changed)
+    return changed.error();
+  if (all_.scope.is_clustered() && all_.topics.is_in_doubt())
+    if (auto why = check_in_doubt(all_.topics.settings_of(t.record), {next.retention, next.kafka},
+                                  settings_change_of(change).texts))
       return why;
-  if (t.name.starts_with("waybill.") && !is_compacted(t.record.kafka) &&
-      is_compacted(changed_kafka_options(t.record.kafka, change)))
+  if (t.name.starts_with("waybill.") && !is_compacted(t.record.kafka) && is_compacted(next.kafka))
     return failure{ec::bad_argument,
                    "topic \"" + t.name + "\" is an internal one, and cannot be compacted"};
   if (change.replicas == 0)
@@ -366,16 +366,20 @@ void topic_desk::set(const std::string& name, const topic_update& change, answer
   const auto* const t = all_.topics.find(name);
   if (const auto why = t ? check_change(*t, change) : all_.topics.unknown(name))
     return answer(*why);
+  // The coordinator's record may be newer than the one that was checked.
+  const auto changed = std::make_shared<result<void>>();
   change_record(
       name, t->record.id,
-      [change](topic_record& r) {
+      [this, name, change, changed](topic_record& r) {
         if (change.if_keep != milliseconds{0} && r.retention.keep != change.if_keep)
           return;
-        r.retention = changed_retention(r.retention, change.retention);
-        r.kafka = changed_kafka_options(r.kafka, change);
-        r.replicas = change.replicas == 0 ? r.replicas : change.replicas;
+        *changed = change_settings(name, r, change);
+        if (*changed && change.replicas != 0)
+          r.replicas = change.replicas;
       },
-      [this, name, answer, change](const result<void>& written) {
+      [this, name, answer, change, changed](const result<void>& written) {
+        if (!*changed)
+          return answer(*changed);
         if (written && change.replicas != 0 && all_.scope.is_clustered())
           all_.moves.place_replicas(name, answer);
         else

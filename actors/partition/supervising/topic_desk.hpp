@@ -52,6 +52,9 @@ private:
   [[nodiscard]] std::optional<failure> check_replicas(const topic_wish& wish) const;
   [[nodiscard]] std::optional<failure> check_change(const known_topic_state& t,
                                                     const topic_update& change) const;
+  /// After a failure the record is unchanged.
+  [[nodiscard]] result<void> change_settings(const std::string& name, topic_record& record,
+                                             const topic_update& change) const;
   [[nodiscard]] bool is_whole_cluster() const;
   [[nodiscard]] std::vector<std::string> awaited_nodes() const;
   [[nodiscard]] std::optional<failure> check_partitions(std::uint32_t partitions,

@@ -3,6 +3,7 @@
 
 #include "actors/figures/figures_board.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
+#include "storage/amqp/records.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -55,17 +56,22 @@ failure topic_table::unknown(const std::string& name) const {
 }
 
 topic_ptr topic_table::view_of(topic& t) {
+  look_at_version();
   if (t.view)
     return t.view;
   auto view = std::make_shared<topic_view>();
   view->name = t.name;
   view->id = t.record.id;
   view->created = t.record.created;
-  view->retention = t.record.retention;
+  const auto settings = settings_of(t.record);
+  const auto traits = traits_of(t.name, t.record);
+  view->retention = settings.retention;
+  view->retention.history = retention_in_effect(settings, traits).history;
+  view->may_have_history = traits.may_have_history;
   view->min_in_sync = t.record.min_in_sync;
   view->confirms = t.record.confirms;
   view->replicas = t.record.replicas;
-  view->kafka = t.record.kafka;
+  view->kafka = settings.kafka;
   view->earlier_counts = t.record.earlier_counts;
   if (t.is_in_trash()) {
     view->deletion = t.record.deletion;
@@ -101,8 +107,27 @@ topic_list topic_table::list() {
 
 // ---- The coordinator's records ------------------------------------------------------------------
 
+settings_form topic_table::newest_form() const {
+  return all_.scope.node->has_version(cluster_version_0_4) ? settings_form::current
+                                                           : settings_form::of_0_3;
+}
+
+topic_settings topic_table::settings_of(const topic_record& record) const {
+  topic_settings stored{record.retention, record.kafka};
+  if (newest_form() == settings_form::of_0_3)
+    return stored;
+  return convert_settings(stored).settings;
+}
+
+topic_traits topic_table::traits_of(const std::string& name, const topic_record& record) const {
+  const bool is_in_trash = record.deletion && is_trash_topic_name(name);
+  const bool is_queue = is_in_trash ? !record.deletion->queue.empty() : of_queues_.contains(name);
+  return {!is_queue && !is_internal_topic(is_in_trash ? record.deletion->name : name),
+          all_.scope.node->bounds.trash.keep.count() > 0, record.min_in_sync};
+}
+
 retention_settings topic_table::leaders_retention(const topic& t) const {
-  auto settings = t.record.retention;
+  auto settings = retention_in_effect(settings_of(t.record), traits_of(t.name, t.record));
   settings.revision = t.record.revision;
   settings.is_in_doubt = is_in_doubt_;
   return settings;
@@ -122,7 +147,42 @@ void topic_table::take_doubt(const versioned_list& records) {
     tell_leaders(t);
 }
 
+void topic_table::take_queues(const versioned_list& records) {
+  const auto tell = [this](const std::string& name) {
+    if (auto* const t = find(name)) {
+      t->view.reset();
+      tell_leaders(*t);
+    }
+  };
+  for (const auto& [key, stored] : records) {
+    const auto record = amqp::parse_record(stored.value);
+    const auto* const queue = std::get_if<amqp::queue_record>(&record);
+    const auto name = queue == nullptr || queue->in_memory ? std::string{} : queue->topic;
+    if (const auto known = queue_topics_.find(key); known != queue_topics_.end()) {
+      if (known->second == name)
+        continue;
+      const auto former = queue_topics_.extract(known).mapped();
+      of_queues_.erase(of_queues_.find(former));
+      tell(former);
+    }
+    if (name.empty())
+      continue;
+    of_queues_.insert(queue_topics_[key] = name);
+    tell(name);
+  }
+}
+
+void topic_table::look_at_version() {
+  const auto form = newest_form();
+  if (std::exchange(told_form_, form) == form)
+    return;
+  forget_views();
+  for (const auto& [name, t] : topics_)
+    tell_leaders(t);
+}
+
 void topic_table::take(versioned_list records) {
+  look_at_version();
   // A topic that was renamed gets its new name before its former record is missed.
   std::ranges::stable_partition(records, [](const auto& each) { return each.second.version != 0; });
   for (const auto& [key, stored] : records) {

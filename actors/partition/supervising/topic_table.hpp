@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/partition/supervising/own_copy.hpp"
+#include "storage/model/topic_settings.hpp"
 #include "storage/model/trash.hpp"
 
 #include <deque>
@@ -33,6 +34,9 @@ struct known_topic_state {
   [[nodiscard]] bool is_in_trash() const { return record.deletion && is_trash_topic_name(name); }
 };
 
+/// Before the keys of AMQP's queues.
+inline constexpr std::string_view queue_records_prefix = "amqp/queues/";
+
 class topic_table {
 public:
   using topic = known_topic_state;
@@ -44,6 +48,10 @@ public:
   void take(versioned_list records);
   /// While the settings are in doubt, leaders discard nothing because of them.
   void take_doubt(const versioned_list& records);
+  /// A queue's topic has no history.
+  void take_queues(const versioned_list& records);
+  /// With cluster version 12, all settings are read in their current form.
+  void look_at_version();
   void take(const std::string& name, const topic_record& record);
   /// Holds a name for a topic whose record is being written.
   topic& reserve(const std::string& name, const topic_record& record);
@@ -71,6 +79,10 @@ public:
   /// Whether the coordinator has told of the topics.
   [[nodiscard]] bool is_listed() const { return is_listed_; }
   [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
+  [[nodiscard]] settings_form newest_form() const;
+  /// Converted, if the cluster's version allows it.
+  [[nodiscard]] topic_settings settings_of(const topic_record& record) const;
+  [[nodiscard]] topic_traits traits_of(const std::string& name, const topic_record& record) const;
   [[nodiscard]] retention_settings leaders_retention(const topic& t) const;
   /// These two leave out the trash.
   [[nodiscard]] std::uint64_t topics_in_all() const { return topics_.size() - in_trash_.size(); }
@@ -107,6 +119,9 @@ private:
   map topics_;
   std::map<topic_id, std::string> names_; ///< of topics that have begun
   std::set<topic_id> in_trash_;
+  std::map<std::string, std::string> queue_topics_; ///< by the keys of their queues' records
+  std::multiset<std::string> of_queues_;            ///< the same names
+  settings_form told_form_ = settings_form::of_0_3; ///< in which views and leaders have settings
   std::uint64_t partitions_in_all_ = 0;
   bool is_listed_ = false, is_in_doubt_ = true;
   limit_gauge topics_gauge_, partitions_gauge_;

@@ -22,6 +22,9 @@ The command checks that every node runs this release, audits every replica, conv
 directory to the new format, and raises the cluster's version. Clients keep working meanwhile. This
 cannot be undone. If it is interrupted, run it again.
 
+Topics then have history, so disks fill further. The command and its dry run list the topics whose
+stored settings disagree, or had no effect and are dropped.
+
 It also gives the AMQP policies that 0.2.0 has stored RabbitMQ's rules. The dry run lists the queues
 that change by that, and the command asks first if any of them can delete more messages.
 Example: waybill cluster finalize --dry-run && waybill cluster finalize)";
@@ -67,6 +70,15 @@ std::string policies_text(const json& outcome) {
   return text;
 }
 
+std::string topic_changes_text(const json& outcome) {
+  std::string text;
+  for (const auto& topic : outcome["topic_changes"])
+    for (const auto& each : topic["changes"])
+      text += paragraph("Topic " + topic.value("topic", "") + ": " +
+                        printable(each.get<std::string>(), 400) + ".");
+  return text;
+}
+
 status finalize(context& c, admin::finalize_options options) {
   client cluster = c.connect();
   options.confirm = [&c](const std::vector<admin::conversion_change>& risks) {
@@ -86,7 +98,7 @@ status finalize(context& c, admin::finalize_options options) {
     outcome = admin::finalize_cluster(
         cluster, options, {stop_signal::requested, [](const auto&, const auto&) {}, count_replica});
   }
-  answer(c, outcome, version_text(outcome) + policies_text(outcome));
+  answer(c, outcome, version_text(outcome) + topic_changes_text(outcome) + policies_text(outcome));
   return status::done;
 }
 

@@ -18,7 +18,7 @@ namespace waybill::cli {
 
 namespace {
 
-struct topic_settings : topic_request {
+struct topic_command : topic_request {
   std::string name;
   std::string like; ///< the topic whose settings a new one gets
   bool yes = false, if_not_exists = false;
@@ -78,6 +78,14 @@ std::string retention_text(const retention_change& r) {
   return text;
 }
 
+/// Empty: it has none.
+std::string history_text(const topic_info& topic) {
+  if (topic.history == milliseconds{0})
+    return {};
+  return paragraph("Its history keeps settled messages for " + to_string(topic.history) +
+                   ", as far as the disk allows.");
+}
+
 /// Empty: the nodes' `trash.keep` applies.
 std::string trash_text(const retention_change& r) {
   if (!r.trash)
@@ -99,10 +107,13 @@ std::string kafka_options_text(const kafka_topic_options& options) {
         "It is compacted: once every group has read them, a key's older messages are removed.");
   std::vector<std::string> configs;
   for (const auto& [name, value] : options.configs) {
-    configs.push_back(printable(name, 128) + "=" + printable(value, 200));
-    if (const auto* const expected = expected_compaction_value(name, value);
-        expected != nullptr && is_compacted(options))
-      text += paragraph("It is not compacted, because " + name + " must be " + expected + ".");
+    const auto* const row = find_setting(topic_setting_rows(), name);
+    if (row == nullptr || row->name.empty())
+      configs.push_back(printable(name, 128) + "=" + printable(value, 200));
+    if (const auto valid = checked_setting(topic_setting_rows(), name, value);
+        !valid && is_compacted(options) &&
+        !compaction_of({.configs = {{topic_keys::policy, "compact"}, {name, value}}}))
+      text += paragraph("It is not compacted, because " + valid.error().detail + ".");
   }
   return text + (configs.empty() ? "" : paragraph("Kafka configs: " + joined(configs, " ")));
 }
@@ -117,20 +128,17 @@ status keep_existing(context& c, const topic_info& topic, const topic_request& r
 }
 
 /// Fills in what the command does not give.
-void take_settings(topic_request& request, topic_info of) {
+void take_settings(topic_request& request, const topic_info& of) {
   const auto fill = [](auto& setting, auto value) {
     if (!setting)
       setting = value;
   };
   fill(request.partitions, static_cast<std::uint32_t>(of.partitions.size()));
   fill(request.partitioner, of.kafka.partitioner);
-  fill(request.kafka.fetch_ignores_times, of.kafka.fetch_ignores_times);
-  expand_compact(request, of.retention);
-  request.kafka.configs.merge(of.kafka.configs);
-  fill(request.retention.keep, of.retention.keep);
-  fill(request.retention.age, of.retention.age);
-  fill(request.retention.bytes, of.retention.bytes);
-  fill(request.retention.trash, of.retention.trash);
+  const auto settings = expected_settings(settings_of_topic(of), request.settings);
+  if (!settings)
+    throw client_error{settings.error()};
+  request.settings = change_between(usual_settings(), *settings);
   if (request.kept.replicas > 0)
     return;
   request.kept.replicas = of.replicas;
@@ -138,23 +146,23 @@ void take_settings(topic_request& request, topic_info of) {
   fill(request.kept.min_in_sync, of.partitions.at(0).min_in_sync);
 }
 
-status create(context& c, topic_settings s) {
+status create(context& c, topic_command s) {
   client depot = c.connect();
   if (!s.like.empty())
     take_settings(s, depot.describe_topic(s.like));
   s.partitions = std::max(s.partitions, 1U);
-  expand_compact(s);
   if (s.if_not_exists && !create_topic_if_missing(depot, s.name, s))
     return keep_existing(c, depot.describe_topic(s.name), s);
   if (!s.if_not_exists)
-    depot.create_topic(s.name, s.partitions, s.retention, s.kept, kafka_options_of(s));
+    create_topic(depot, s.name, s);
   const auto made = depot.describe_topic(s.name);
   const auto replicas = first_replicas(made);
   answer(c, created_json(made),
          "Topic " + s.name + " is ready, with " + counted(s.partitions, "partition") +
              (replicas > 1 ? " and " + counted(replicas, "replica") + " per partition" : "") +
-             ".\n" + retention_text(made.retention) + trash_text(made.retention) +
-             kafka_options_text(made.kafka));
+             ".\n" + retention_text(made.retention) +
+             (s.settings.contains(topic_keys::history) ? history_text(made) : "") +
+             trash_text(made.retention) + kafka_options_text(made.kafka));
   return status::done;
 }
 
@@ -209,10 +217,10 @@ std::string compaction_text(const topic_info& topic) {
                    grouped(all.carried) + "." + all.waits_for);
 }
 
-status set(context& c, const topic_settings& s) {
+status set(context& c, const topic_command& s) {
   if (s.is_empty())
     throw usage_error{"nothing to set: use --partitions, --replicas, --compact, --keep, "
-                      "--retain-age, --retain-bytes, --trash, "
+                      "--retain-age, --retain-bytes, --history, --trash, "
                       "--fetch-ignores-times or --kafka-config"};
   client depot = c.connect();
   const auto now = change_topic(depot, s.name, s);
@@ -220,8 +228,10 @@ status set(context& c, const topic_settings& s) {
   answer(c, changed_json(now),
          "Topic " + s.name + " was updated.\n" + (s.growth.partitions > 0 ? growth_text(now) : "") +
              (s.kept.replicas > 0 ? placed_text(now) : "") +
-             (text.empty() ? "Messages are kept until every group has settled them.\n" : text) +
-             trash_text(now.retention) + kafka_options_text(now.kafka));
+             (text.empty() && !is_compacted(now.kafka)
+                  ? "Messages are kept until every group has settled them.\n"
+                  : text) +
+             history_text(now) + trash_text(now.retention) + kafka_options_text(now.kafka));
   return status::done;
 }
 
@@ -277,7 +287,7 @@ std::string transactions_text(const topic_info& topic) {
            : ""));
 }
 
-status describe(context& c, const topic_settings& s) {
+status describe(context& c, const topic_command& s) {
   const auto topic = c.connect().describe_topic(s.name);
   table t{{{"PARTITION", align::right},
            {"STATE"},
@@ -304,13 +314,13 @@ status describe(context& c, const topic_settings& s) {
                   ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
                   : "") +
              (topic.local ? paragraph(on_local) : "") + retention_text(topic.retention) +
-             taken_early(topic) + trash_text(topic.retention) + kafka_options_text(topic.kafka) +
-             compaction_text(topic) + growth_text(topic) + transactions_text(topic) + "\n" +
-             t.text() + details);
+             taken_early(topic) + history_text(topic) + trash_text(topic.retention) +
+             kafka_options_text(topic.kafka) + compaction_text(topic) + growth_text(topic) +
+             transactions_text(topic) + "\n" + t.text() + details);
   return status::done;
 }
 
-status remove(context& c, const topic_settings& s) {
+status remove(context& c, const topic_command& s) {
   client depot = c.connect();
   if (!s.yes) {
     const auto topic = depot.describe_topic(s.name);
@@ -331,7 +341,9 @@ namespace {
 
 constexpr const char* on_retention =
     "By default, a message is kept until every group has settled it, and forever if there is no "
-    "group. These options change that:\n"
+    "group. After that it is history for 7 days. These options change that:\n"
+    "  --history DURATION     how long settled messages can be replayed, as\n"
+    "                         far as the disk allows\n"
     "  --keep DURATION        minimum retention: keep settled messages, so\n"
     "                         that groups can seek back to them and new\n"
     "                         groups get them\n"
@@ -342,14 +354,15 @@ constexpr const char* on_retention =
     "0 disables an option. The alarm `unread-dropped` is raised before unread messages are "
     "deleted, and `waybill audit` counts them.\n";
 
-void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topic_settings>& s) {
+void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topic_command>& s) {
   auto* change = topic.add_subcommand(
       "set", "Change a topic's partitions, replicas, retention and Kafka settings");
   change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   add_arguments(*change, set_topic_arguments(*s));
   change
       ->add_flag_callback(
-          "--no-compact", [s] { s->compact = false; }, "Turn compaction off")
+          "--no-compact", [s] { s->settings[topic_keys::compact] = "false"; },
+          "Turn compaction off")
       ->excludes("--compact");
   change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
                  "Example: waybill topic set orders --replicas 3 --retain-age 30d");
@@ -362,7 +375,7 @@ void add_topic_commands(command_spec& app, context& c) {
   auto* topic = app.add_subcommand("topic", "Create, configure, inspect, purge and delete topics");
   topic->require_subcommand(1);
   topic->footer("Example: waybill topic create orders --partitions 4");
-  auto s = std::make_shared<topic_settings>();
+  auto s = std::make_shared<topic_command>();
 
   auto* make = topic->add_subcommand("create", "Create a topic");
   make->add_option("NAME", s->name, "1 to 128 of a-z A-Z 0-9 . _ -")
@@ -388,7 +401,7 @@ void add_topic_commands(command_spec& app, context& c) {
       "LAG counts the messages that are ready for a consumer, in the group that has the most.\n\n"
       "STORED counts the messages in the log, read or unread. It does not drop to 0 as soon as "
       "everything is consumed: settled messages are deleted when nothing else in their part of the "
-      "journal is needed, and not before the topic's --keep has passed.\n"
+      "journal is needed, and not before the topic's --history and --keep have passed.\n"
       "Example: waybill topic list --json");
   all->callback([&c] { c.run = [&c] { return list(c); }; });
 
@@ -405,10 +418,9 @@ void add_topic_commands(command_spec& app, context& c) {
   gone->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   add_argument(*gone, permanent_argument(s->how));
-  gone->footer(
-      "Unless it is empty, the topic goes to the trash: see `waybill trash`. Its name is free "
-      "at once.\n"
-      "Example: waybill topic delete orders --yes");
+  gone->footer("The topic goes to the trash: see `waybill trash`. Its name is free "
+               "at once.\n"
+               "Example: waybill topic delete orders --yes");
   gone->callback([s, &c] { c.run = [s, &c] { return remove(c, *s); }; });
 }
 

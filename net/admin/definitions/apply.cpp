@@ -96,9 +96,10 @@ void put_group(admin_api& cluster, const group_definition& group, const planned_
 
 /// What a new topic has until all its groups exist.
 milliseconds temporary_keep(const topic_request& request) {
-  const auto age = request.retention.age.value_or(milliseconds{0});
-  return std::max(request.retention.keep.value_or(milliseconds{0}),
-                  age > milliseconds{0} ? std::min(age, keep_for_new_groups) : keep_for_new_groups);
+  const auto wanted = requested_retention(request);
+  return std::max(wanted.keep, wanted.age > milliseconds{0}
+                                   ? std::min(wanted.age, keep_for_new_groups)
+                                   : keep_for_new_groups);
 }
 
 /// After a failure the topic goes on keeping its messages, for the groups that are missing.
@@ -114,22 +115,21 @@ void finish_topic(admin_api& cluster, const topic_with_groups& wanted,
           perhaps_applied({e.code(), "it exists, but lacks group " + each.name + ": " + e.what()})};
     }
   }
-  if (const auto keep = topic.request.retention.keep; keep < keep_for_new_groups)
+  if (const auto keep = requested_retention(topic.request).keep; keep < keep_for_new_groups)
     ask_further(cluster,
                 model::set_topic_request{.name = topic.name,
-                                         .retention = {.keep = keep.value_or(milliseconds{0})},
+                                         .retention = {.keep = keep},
                                          .if_keep = change.is_new() ? temporary_keep(topic.request)
                                                                     : keep_for_new_groups});
 }
 
 void create_with_groups(admin_api& cluster, const topic_with_groups& wanted,
                         const planned_change& change) {
-  const auto& request = wanted.topic.request;
-  auto at_first = request.retention;
+  auto at_first = wanted.topic.request;
   if (!wanted.groups.empty())
-    at_first.keep = temporary_keep(request);
-  cluster.create_topic(wanted.topic.name, request.partitions, at_first, request.kept,
-                       kafka_options_of(request));
+    at_first.settings[topic_keys::keep] =
+        std::to_string(temporary_keep(wanted.topic.request).count());
+  create_topic(cluster, wanted.topic.name, at_first);
   if (!wanted.groups.empty())
     finish_topic(cluster, wanted, change);
 }
@@ -301,8 +301,7 @@ std::string change_text(const planned_change& change) {
 bool create_topic_if_missing(admin_api& cluster, const std::string& name,
                              const topic_request& request) {
   try {
-    cluster.create_topic(name, request.partitions, request.retention, request.kept,
-                         kafka_options_of(request));
+    create_topic(cluster, name, request);
     return true;
   } catch (const client_error& e) {
     if (e.code() != ec::topic_exists)

@@ -18,8 +18,7 @@ void add_topic(definitions& to, const topic_info& topic, const cluster_state& st
                const std::set<std::string>& queue_topics) {
   const bool is_queue = queue_topics.contains(topic.name);
   topic_definition made{topic.name, {}, !is_queue, !is_queue};
-  const auto& retention = made.request.retention = topic.retention;
-  made.request.kafka = {topic.kafka.fetch_ignores_times, topic.kafka.configs};
+  made.request.settings = change_between(usual_settings(), settings_of_topic(topic));
   made.request.partitioner = topic.kafka.partitioner;
   if (!is_queue) {
     made.request.partitions = static_cast<std::uint32_t>(topic.partitions.size());
@@ -29,8 +28,8 @@ void add_topic(definitions& to, const topic_info& topic, const cluster_state& st
   if (!is_queue && state.is_clustered && !topic.partitions.empty())
     made.request.kept = {replicas_of(topic), topic.partitions.front().min_in_sync, topic.local,
                          replicas_of(topic) == 1};
-  if (!is_queue || retention.keep > milliseconds{0} || retention.age > milliseconds{0} ||
-      retention.bytes > std::uint64_t{0} || retention.trash || topic.kafka != kafka_topic_options{})
+  if (!is_queue || !made.request.settings.empty() ||
+      topic.kafka.partitioner != key_partitioner::fnv1a)
     to.topics.push_back(std::move(made));
   std::map<std::string, policy_change> groups;
   for (const auto& each : topic.backlog)
@@ -47,6 +46,14 @@ json duration_json(const std::optional<milliseconds>& value) {
   return told_span(value.value_or(milliseconds{0}));
 }
 
+json setting_json(const setting_row& row, const std::string& text) {
+  const auto shown = shown_setting(row, text);
+  if (row.type == setting_type::flag)
+    return shown == "true";
+  const auto number = setting_integer(shown);
+  return number ? json(*number) : json(shown);
+}
+
 json definition_json(const topic_definition& topic) {
   const auto& request = topic.request;
   json object{{"topic", topic.name}};
@@ -59,17 +66,18 @@ json definition_json(const topic_definition& topic) {
     object["allow_single_replica"] = true;
   if (topic.has_durability)
     object["durability"] = request.kept.local ? "local" : "replicated";
-  object.update(json{{"keep", duration_json(request.retention.keep)},
-                     {"retain_age", duration_json(request.retention.age)},
-                     {"retain_bytes", request.retention.bytes.value_or(0)}});
-  if (request.retention.trash)
-    object["trash"] = duration_json(request.retention.trash);
+  auto rest = request.settings;
+  for (const auto& row : topic_setting_rows()) {
+    if (row.name.empty())
+      continue;
+    const auto given = rest.extract(std::string{row.key});
+    if (given || (!row.takes_default && row.type != setting_type::flag))
+      object[std::string{row.name}] = setting_json(row, given ? given.mapped() : "");
+  }
   if (request.partitioner == key_partitioner::murmur2)
     object["partitioner"] = "murmur2";
-  if (request.kafka.fetch_ignores_times.value_or(false))
-    object["fetch_ignores_times"] = true;
-  for (const auto& [name, value] : request.kafka.configs)
-    object["kafka_configs"][name] = value;
+  for (const auto& [key, text] : rest)
+    object["kafka_configs"][key] = text;
   return object;
 }
 

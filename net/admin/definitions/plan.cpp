@@ -3,7 +3,6 @@
 
 #include "actors/rules/access/grants.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
-#include "actors/rules/delivery/retention.hpp"
 #include "actors/rules/serving/growth_checks.hpp"
 #include "config/amounts.hpp"
 #include "config/limits.hpp"
@@ -19,9 +18,7 @@ namespace {
 
 using sentences = std::vector<std::string>;
 
-std::string value_text(milliseconds value) {
-  return value == default_trash ? "default" : told_span(value);
-}
+std::string value_text(milliseconds value) { return told_span(value); }
 std::string value_text(std::uint64_t value) {
   return value == no_length_limit ? "none" : std::to_string(value);
 }
@@ -93,44 +90,40 @@ bool is_tighter(const std::optional<T>& wanted, const std::optional<T>& now) {
   return wanted && *wanted != T{} && (now.value_or(T{}) == T{} || *wanted < *now);
 }
 
-/// The nodes' `trash.keep` is not known here, so its default is assumed.
-milliseconds trash_duration(milliseconds setting) {
-  return setting == default_trash ? trash_limits{}.keep : setting;
+void add_setting_details(const topic_settings& now, const setting_texts& change,
+                         sentences& details) {
+  for (const auto& row : topic_setting_rows()) {
+    const auto after = change.find(std::string{row.key});
+    if (after == change.end())
+      continue;
+    const auto before = setting_text(now, after->first);
+    details.push_back(row.name.empty() ? "kafka_configs." + after->first + ": " +
+                                             value_text(before) + " -> " + value_text(after->second)
+                                       : std::string{row.name} + ": " + shown_setting(row, before) +
+                                             " -> " + shown_setting(row, after->second));
+  }
 }
 
-planned_change topic_update(topic_definition wanted, const topic_info& now) {
+/// @param after the topic's settings with the change
+planned_change topic_update(topic_definition wanted, const topic_info& now,
+                            const topic_settings& after) {
   planned_change change{"update", "topic", wanted.name};
-  auto& retention = wanted.request.retention;
+  const auto before = settings_of_topic(now);
   auto& replicas = wanted.request.kept.replicas;
   change.can_drop_messages =
-      (retention.keep && retention.keep < now.retention.keep) ||
-      is_tighter(retention.age, now.retention.age) ||
-      is_tighter(retention.bytes, now.retention.bytes) ||
-      (retention.trash && trash_duration(*retention.trash) <
-                              trash_duration(now.retention.trash.value_or(default_trash))) ||
-      (replicas != 0 && replicas < replicas_of(now));
+      lets_more_go(before, after) || (replicas != 0 && replicas < replicas_of(now));
   if (wanted.has_partitions && wanted.request.partitions > now.partitions.size()) {
     wanted.request.growth.partitions = wanted.request.partitions;
     change.details.push_back("partitions: " + std::to_string(now.partitions.size()) + " -> " +
                              std::to_string(wanted.request.partitions));
   }
-  change.can_drop_messages |=
-      is_compacted(kafka_options_of(wanted.request)) && !is_compacted(now.kafka);
   auto count = replicas == 0 ? std::nullopt : std::optional{replicas};
   compare("replicas", count, std::optional{replicas_of(now)}, change.details);
   replicas = count.value_or(0);
-  compare("keep", retention.keep, now.retention.keep, change.details);
-  compare("retain_age", retention.age, now.retention.age, change.details);
-  compare("retain_bytes", retention.bytes, now.retention.bytes, change.details);
-  compare("trash", retention.trash, {now.retention.trash.value_or(default_trash)}, change.details);
-  auto& kafka = wanted.request.kafka;
-  compare("fetch_ignores_times", kafka.fetch_ignores_times, {now.kafka.fetch_ignores_times},
-          change.details);
-  auto configs = now.kafka.configs;
-  for (const auto& [name, value] : kafka.configs)
-    if (value != configs[name])
-      change.details.push_back("kafka_configs." + name + ": " + value_text(configs[name]) + " -> " +
-                               value_text(value));
+  const auto differing = change_between(before, after);
+  add_setting_details(before, differing, change.details);
+  if (differing.empty())
+    wanted.request.settings.clear();
   change.request = std::move(wanted);
   return change;
 }
@@ -138,12 +131,9 @@ planned_change topic_update(topic_definition wanted, const topic_info& now) {
 /// What the node would refuse. @param now null: the topic is new
 std::optional<std::string> topic_objection(const topic_request& request, const topic_info* now,
                                            const cluster_state& state) {
-  const auto before = now ? now->retention : retention_change{};
-  const auto& after = request.retention;
-  if (auto why = objection_to(
-          retention_settings{after.keep.value_or(before.keep.value_or(milliseconds{0})),
-                             after.age.value_or(before.age.value_or(milliseconds{0})), 0}))
-    return why;
+  const auto before = now != nullptr ? settings_of_topic(*now) : usual_settings();
+  if (const auto after = expected_settings(before, request.settings); !after)
+    return after.error().detail;
   if (!state.is_clustered && !now && request.kept.min_in_sync > 1)
     return "a single node keeps one replica: remove `replicas` and `min_in_sync`";
   const auto replicas = request.kept.replicas;
@@ -309,9 +299,10 @@ private:
 
   void plan_topic(topic_definition wanted, const std::string& place) {
     const auto* now = find_topic(wanted.name);
-    expand_compact(wanted.request, now != nullptr ? now->retention : retention_change{});
-    const bool is_unfinished = now && now->retention.keep == keep_for_new_groups &&
-                               wanted.request.retention.keep < keep_for_new_groups;
+    if (now != nullptr && now->kafka.configs.contains(topic_keys::history))
+      wanted.request.settings.try_emplace(topic_keys::history); // without it, the default is meant
+    const bool is_unfinished = now != nullptr && now->retention.keep == keep_for_new_groups &&
+                               requested_retention(wanted.request).keep < keep_for_new_groups;
     if (is_unfinished)
       plan_with_groups("update", wanted, "finish creating it");
     if (now && !compares_)
@@ -330,8 +321,10 @@ private:
     } else if (now) {
       auto rest = wanted;
       if (is_unfinished)
-        rest.request.retention.keep.reset();
-      if (auto change = topic_update(rest, *now); change.can_drop_messages)
+        rest.request.settings.erase(topic_keys::keep);
+      const auto before = settings_of_topic(*now);
+      const auto after = expected_settings(before, rest.request.settings);
+      if (auto change = topic_update(rest, *now, after ? *after : before); change.can_drop_messages)
         after_groups_.push_back(std::move(change));
       else
         add_update(std::move(change));
@@ -431,6 +424,11 @@ std::map<std::string, unlisted_object> objects_of(const definitions& all) {
 
 } // namespace
 
+retention_settings requested_retention(const topic_request& request) {
+  const auto settings = expected_settings(usual_settings(), request.settings);
+  return settings ? settings->retention : retention_settings{};
+}
+
 definitions_plan plan_definitions(const definitions& wanted, const cluster_state& state,
                                   plan_scope scope) {
   auto plan = planner{wanted, state, scope}.run();
@@ -444,13 +442,18 @@ definitions_plan plan_definitions(const definitions& wanted, const cluster_state
 }
 
 std::vector<std::string> differences(const topic_request& request, const topic_info& topic) {
-  topic_definition wanted{topic.name, request, true, true};
-  const auto& given = request.retention;
-  wanted.request.retention = {given.keep.value_or(milliseconds{0}),
-                              given.age.value_or(milliseconds{0}), given.bytes.value_or(0),
-                              given.trash.value_or(default_trash)};
+  const topic_definition wanted{topic.name, request, true, true};
+  auto after = settings_of_topic(topic);
+  const auto created = expected_settings(usual_settings(topic.kafka.form), request.settings);
+  if (!created)
+    throw client_error{created.error()};
+  // Flags and Kafka's configs count only if they are given.
+  for (const auto& row : topic_setting_rows())
+    if (const std::string key{row.key};
+        request.settings.contains(key) || (!row.name.empty() && row.type != setting_type::flag))
+      put_setting(after, key, setting_text(*created, key));
   auto found = fixed_differences(wanted, topic);
-  for (const auto& each : topic_update(wanted, topic).details)
+  for (const auto& each : topic_update(wanted, topic, after).details)
     found.push_back(each);
   return found;
 }

@@ -10,6 +10,9 @@ namespace waybill::admin {
 /// unfinished, so that a later plan finishes what an interrupted one has begun.
 inline constexpr milliseconds keep_for_new_groups{600'001};
 
+/// Of the topic that the request creates. All is off if that is refused.
+[[nodiscard]] retention_settings requested_retention(const topic_request& request);
+
 /// A new or unfinished topic, and the groups that must not miss its first messages.
 struct topic_with_groups {
   topic_definition topic;

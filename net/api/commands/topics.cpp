@@ -12,7 +12,6 @@ reply create_topic(call& c) {
   const auto name = c.name("topic");
   admin::topic_request request;
   c.read(admin::create_topic_arguments(request));
-  admin::expand_compact(request);
   const bool is_new = admin::create_topic_if_missing(c.depot(), name, request);
   const auto topic = c.depot().describe_topic(name);
   if (const auto other = admin::differences(request, topic); !is_new && !other.empty())
@@ -32,7 +31,7 @@ reply set_topic(call& c) {
   c.read(admin::set_topic_arguments(change));
   if (change.is_empty())
     throw bad_argument("nothing to set: give partitions, replicas, compact, keep, retain_age, "
-                       "retain_bytes, trash, "
+                       "retain_bytes, history, trash, "
                        "fetch_ignores_times or kafka_configs");
   return admin::changed_json(admin::change_topic(c.depot(), c.name("topic"), change));
 }

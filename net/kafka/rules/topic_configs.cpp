@@ -1,40 +1,20 @@
-// Checks the settings that have an effect. All others are only kept, within bounds.
+// From Kafka's operations to a change of settings, and from settings to their description.
 #include "net/kafka/rules/topic_configs.hpp"
 
+#include "storage/kafka/record_batch.hpp"
+
 #include <algorithm>
-#include <charconv>
-#include <set>
 
 namespace waybill::kafka {
 
 namespace {
 
-constexpr std::size_t topic_configs_max = 64, config_value_bytes_max = 256;
-
-std::optional<std::int64_t> config_number(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, why] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return why == std::errc{} && end == text.data() + text.size() ? std::optional{value}
-                                                                : std::nullopt;
-}
-
-std::string_view config_value(const config_map& configs, const std::string& name) {
-  if (const auto found = configs.find(name); found != configs.end())
-    return found->second;
-  return name == "cleanup.policy" ? "delete" : "";
-}
-
-std::vector<std::string_view> list_items(std::string_view list) {
-  std::vector<std::string_view> items;
-  for (auto from = list.find_first_not_of(", "); from != std::string_view::npos;
-       from = list.find_first_not_of(", ", from + items.back().size()))
-    items.push_back(list.substr(from, list.find_first_of(", ", from) - from));
-  return items;
-}
+/// What release 0.3.0 gives a new topic, which has no history before cluster version 12.
+constexpr milliseconds keep_without_history = std::chrono::days{7};
 
 std::string changed_list(std::string_view before, const config_change& change) {
-  auto items = list_items(before);
-  for (const auto each : list_items(change.value.value_or(""))) {
+  auto items = setting_items(before);
+  for (const auto each : setting_items(change.value.value_or(""))) {
     if (change.what == config_change::operation::subtract)
       std::erase(items, each);
     else if (std::ranges::count(items, each) == 0)
@@ -46,191 +26,188 @@ std::string changed_list(std::string_view before, const config_change& change) {
   return list;
 }
 
-/// What the value must be; null: it is valid.
-const char* expected_of(std::string_view name, std::string_view value) {
-  if (value.size() > config_value_bytes_max ||
-      std::ranges::any_of(value, [](char each) { return each < ' ' || each > '~'; }))
-    return "at most 256 printable ASCII characters";
-  const auto number = config_number(value);
-  if ((name == "retention.ms" || name == "retention.bytes") && number < -1)
-    return "a whole number, or -1 for no limit";
-  if (name == "min.insync.replicas" && (number < 1 || number > INT16_MAX))
-    return "a number of replicas, at least 1";
-  if (name == "message.timestamp.type" && value != "CreateTime" && value != "LogAppendTime")
-    return "CreateTime or LogAppendTime";
-  if (name == "compression.type" &&
-      std::ranges::count(list_items("producer uncompressed gzip snappy lz4 zstd"), value) == 0)
-    return "producer, uncompressed, gzip, snappy, lz4 or zstd";
-  if (name == "cleanup.policy")
-    for (const auto each : list_items(value))
-      if (each != "delete" && each != "compact")
-        return "delete, compact, or both";
-  return nullptr;
-}
-
-status apply_change(config_map& configs, const config_change& change) {
+status add_change(setting_texts& texts, const topic_settings& now, const config_change& change) {
   using enum config_change::operation;
   if (!is_valid_name(change.name))
     return {error::invalid_config, "a setting's name has 1 to 128 of a-z A-Z 0-9 . _ -"};
   const std::string name{change.name};
   if (change.what < set || change.what > subtract)
     return {error::invalid_request, "the operation on " + name + " is unknown"};
+  const auto* const row = find_setting(topic_setting_rows(), name);
+  if (row == nullptr && !now.kafka.configs.contains(name))
+    return {error::invalid_config, checked_setting({}, name, {}).error().detail};
   if (change.what == remove || (change.what == set && !change.value)) {
-    configs.erase(name);
+    texts[name].clear();
     return {};
   }
-  if (change.what != set && name != "cleanup.policy" && !name.ends_with(".throttled.replicas"))
-    return {error::invalid_config, name + " is not a list: set it instead"};
   std::string value{change.value.value_or("")};
-  if (change.what != set && value.size() <= config_value_bytes_max)
-    value = changed_list(config_value(configs, name), change);
-  if (const auto* const expected = expected_of(name, value))
-    return {error::invalid_config, name + " must be " + expected};
-  configs[name] = std::move(value);
-  if (configs.size() > topic_configs_max)
-    return {error::invalid_config, "a topic has at most 64 settings"};
+  if (change.what != set) {
+    if (row == nullptr || row->type != setting_type::list)
+      return {error::invalid_config, name + " is not a list: set it instead"};
+    if (const auto valid = checked_setting(topic_setting_rows(), name, value); !valid)
+      return {error::invalid_config, valid.error().detail};
+    const auto before = texts.contains(name) ? texts.at(name) : setting_text(now, name);
+    value = changed_list(before.empty() ? row->usual : std::string_view{before}, change);
+  }
+  if (value.empty() && row != nullptr && (row->type != setting_type::list || !row->usual.empty()))
+    return {error::invalid_config, name + " must not be empty: delete it to get its default"};
+  texts[name] = std::move(value);
   return {};
 }
 
-/// All known settings of a topic that has set none.
-config_map settings_in_effect(const retention_settings& retention, std::uint32_t min_in_sync,
-                              const limits& bounds) {
-  const bool has_maximum = retention.age.count() > 0 && retention.age < keep_for_ever;
-  const auto age = has_maximum ? retention.age : retention.keep;
-  config_map all{{"max.message.bytes", std::to_string(bounds.net.message_bytes_max)},
-                 {"min.insync.replicas", std::to_string(min_in_sync)},
-                 {"retention.bytes", retention.bytes > 0 ? std::to_string(retention.bytes) : "-1"},
-                 {"retention.ms", age < keep_for_ever ? std::to_string(age.count()) : "-1"}};
-  for (const auto& each : known_topic_configs())
-    all.try_emplace(std::string{each.name}, each.usual);
-  return all;
+void apply_planned(planned_settings& plan, const topic_settings& now, const topic_traits& traits) {
+  if (auto next = changed_settings(now, plan.change, traits))
+    plan.settings = *std::move(next);
+  else
+    plan.outcome = {error::invalid_config, next.error().detail};
+}
+
+config_type config_type_of(setting_type type) {
+  switch (type) {
+  case setting_type::flag:
+    return config_type::boolean;
+  case setting_type::int32:
+    return config_type::int32;
+  case setting_type::fraction:
+    return config_type::fraction;
+  case setting_type::text:
+    return config_type::text;
+  case setting_type::list:
+    return config_type::list;
+  default:
+    return config_type::int64;
+  }
+}
+
+std::string described_value(const setting_row& row, const topic_settings& of,
+                            const topic_traits& traits, const limits& bounds) {
+  const auto& retention = of.retention;
+  const std::string key{row.key};
+  auto stored = setting_text(of, key);
+  const bool is_suspended = is_kept_whole(of.kafka) && !stored.empty();
+  const bool has_age = retention.age.count() > 0 && retention.age < keep_for_ever;
+  if (key == topic_keys::retention_ms && !is_suspended)
+    return std::to_string(described_retention(of, traits));
+  if (key == topic_keys::retention_bytes && !is_suspended)
+    return retention.bytes > 0 ? std::to_string(retention.bytes) : "-1";
+  if (key == topic_keys::unread)
+    return has_age ? "drop" : "keep";
+  if (key == topic_keys::min_in_sync)
+    return std::to_string(traits.min_in_sync);
+  // It then follows a `retention.ms` that is changed in the description.
+  if (key == topic_keys::keep && retention.keep == (has_age ? retention.age : keep_for_ever))
+    return "default";
+  if (!stored.empty())
+    return stored;
+  if (key == "max.message.bytes")
+    return std::to_string(bounds.net.message_bytes_max);
+  return row.takes_default ? "default" : std::string{row.usual};
+}
+
+/// Tools copy these alone, also to Kafka, so a period that spares unread records is not one of
+/// them.
+bool is_set_on_topic(const topic_settings& of, const std::string& key) {
+  const auto& retention = of.retention;
+  if (key == topic_keys::retention_ms && !is_kept_whole(of.kafka))
+    return retention.age.count() > 0 || retention.keep >= keep_for_ever;
+  if (key == topic_keys::retention_bytes && !is_kept_whole(of.kafka))
+    return retention.bytes > 0;
+  return of.kafka.configs.contains(key);
 }
 
 } // namespace
 
-status apply_changes(config_map& configs, std::span<const config_change> changes) {
-  for (const auto& each : changes)
-    if (auto outcome = apply_change(configs, each); !outcome.is_ok())
-      return outcome;
-  return {};
-}
-
-bool is_kept_whole(const config_map& configs) {
-  return config_value(configs, "cleanup.policy").find("delete") == std::string_view::npos;
-}
-
-retention_settings retention_of(const config_map& configs, const kafka_limits& defaults) {
-  if (is_kept_whole(configs))
-    return {.keep = keep_for_ever};
-  retention_settings retention{defaults.keep, defaults.retain_age};
-  if (retention.age.count() > 0)
-    retention.keep = std::min(retention.keep, retention.age);
-  // Kafka's 0 means "at once", and Waybill's "off".
-  if (const auto age = config_number(config_value(configs, "retention.ms"))) {
-    if (*age < 0 || *age >= keep_for_ever.count())
-      retention = {.keep = keep_for_ever};
-    else
-      retention.keep = retention.age = milliseconds{std::max<std::int64_t>(*age, 1)};
+planned_settings plan_alteration(const topic_settings& now, const topic_traits& traits,
+                                 alteration how, std::span<const config_change> changes) {
+  const bool replaces = how == alteration::replacing;
+  planned_settings plan{
+      .change = {.from = replaces ? settings_source::kafka_replacing : settings_source::kafka}};
+  for (const auto& each : changes) {
+    plan.outcome = add_change(plan.change.texts, now, each);
+    if (!plan.outcome.is_ok())
+      return plan;
   }
-  if (const auto bytes = config_number(config_value(configs, "retention.bytes")); bytes >= 0)
-    retention.bytes = static_cast<std::uint64_t>(std::max<std::int64_t>(*bytes, 1));
-  return retention;
+  apply_planned(plan, now, traits);
+  return plan;
 }
 
-retention_settings retention_at_creation(config_map& configs, const kafka_limits& defaults) {
-  auto retention = retention_of(configs, defaults);
-  if (!is_kept_whole(configs) && config_number(config_value(configs, "retention.ms")) == 0) {
-    configs.erase("retention.ms");
-    retention.keep = retention.age = {};
-  }
-  return retention;
+planned_settings plan_creation(std::span<const config_change> changes, settings_form form,
+                               const limits& bounds) {
+  const auto usual = usual_settings(form);
+  const topic_traits traits{.has_usual_trash = bounds.trash.keep.count() > 0};
+  auto plan = plan_alteration(usual, traits, alteration::incremental, changes);
+  auto& texts = plan.change.texts;
+  std::erase_if(texts, [](const auto& each) { return each.second.empty(); });
+  const auto is_given = [&texts](const char* key) { return texts.contains(key); };
+  if (!plan.outcome.is_ok() || is_kept_whole(plan.settings.kafka) ||
+      std::ranges::any_of(std::array{topic_keys::retention_ms, topic_keys::unread, topic_keys::keep,
+                                     topic_keys::age},
+                          is_given))
+    return plan;
+  const auto age = bounds.kafka.retain_age;
+  if (age.count() > 0)
+    texts[topic_keys::age] = std::to_string(age.count());
+  if (form == settings_form::of_0_3)
+    texts[topic_keys::keep] = std::to_string(
+        std::min(keep_without_history, age.count() > 0 ? age : keep_for_ever).count());
+  apply_planned(plan, usual, traits);
+  return plan;
 }
 
-std::uint32_t min_in_sync_of(const config_map& configs) {
-  return static_cast<std::uint32_t>(
-      config_number(config_value(configs, "min.insync.replicas")).value_or(0));
-}
-
-bool has_append_time(const config_map& configs) {
-  return config_value(configs, "message.timestamp.type") == "LogAppendTime";
-}
-
-std::optional<std::uint64_t> max_message_bytes_of(const config_map& configs) {
-  const auto bytes = config_number(config_value(configs, "max.message.bytes"));
-  return bytes >= 0 ? std::optional{static_cast<std::uint64_t>(*bytes)} : std::nullopt;
-}
-
-std::vector<described_config> describe_topic_configs(const config_map& configs,
-                                                     retention_settings retention,
-                                                     std::uint32_t min_in_sync,
+std::vector<described_config> describe_topic_configs(const topic_settings& settings,
+                                                     const topic_traits& traits,
                                                      const limits& bounds) {
-  auto all = configs;
-  const auto asked = retention_of(configs, bounds.kafka);
-  if (asked.keep != retention.keep || asked.age != retention.age)
-    all.erase("retention.ms");
-  if (asked.bytes != retention.bytes)
-    all.erase("retention.bytes");
-  all.erase("min.insync.replicas");
-  all.merge(settings_in_effect(retention, min_in_sync, bounds));
-  const auto defaults = settings_in_effect(retention_of({}, bounds.kafka), min_in_sync, bounds);
-  const auto known = known_topic_configs();
+  const auto usual = plan_creation({}, settings.kafka.form, bounds).settings;
   std::vector<described_config> described;
-  described.reserve(all.size());
   using enum described_config::origin;
-  for (const auto& [name, value] : all) {
-    const bool is_set = configs.contains(name);
-    auto& made = described.emplace_back(described_config{name, value, is_set ? topic : by_default});
-    if (const auto found = std::ranges::find(known, name, &known_config::name);
-        found != known.end()) {
-      made.type = found->type;
-      made.fallback_name = found->broker_name;
-      made.fallback = is_set ? defaults.at(name) : value;
-    }
+  for (const auto& row : topic_setting_rows()) {
+    const std::string key{row.key};
+    const bool is_set = is_set_on_topic(settings, key);
+    if (!row.is_described && !is_set)
+      continue;
+    const auto value = described_value(row, settings, traits, bounds);
+    // `default` is no number, and Kafka's clients may read a value by its type.
+    const bool is_word = !row.name.empty() && row.type != setting_type::flag;
+    described.push_back({key, value, is_set ? topic : by_default,
+                         is_word ? config_type::text : config_type_of(row.type), row.broker_name,
+                         is_set ? described_value(row, usual, traits, bounds) : value});
   }
+  std::ranges::sort(described, {}, &described_config::name);
   return described;
 }
 
-planned_alteration plan_alteration(const topic_settings& now, alteration how,
-                                   std::span<const config_change> changes, const limits& bounds) {
-  const auto& before = now.configs;
-  auto after = how == alteration::incremental ? before : config_map{};
-  planned_alteration plan{apply_changes(after, changes)};
-  if (plan.outcome.is_ok() && min_in_sync_of(after) > now.min_in_sync)
-    plan.outcome = {error::invalid_config, "min.insync.replicas is fixed when a topic is created"};
-  if (!plan.outcome.is_ok())
-    return plan;
-  for (const auto& [name, value] : before)
-    if (!after.contains(name))
-      plan.configs[name] = std::nullopt;
-  for (const auto& each : changes)
-    if (const auto found = after.find(std::string{each.name}); found != after.end())
-      plan.configs[found->first] = found->second;
-
-  // To change one setting, tools send all that were described. That is no request to drop records.
-  std::set<std::string> repeated;
-  for (const auto& each : describe_topic_configs(before, now.retention, now.min_in_sync, bounds))
-    if (const auto sent = plan.configs.find(each.name);
-        sent != plan.configs.end() && sent->second == each.value)
-      repeated.insert(each.name);
-  for (const auto& name : repeated)
-    if (name == "retention.bytes" || repeated.contains("retention.ms"))
-      plan.configs.erase(name);
-
-  // A new policy brings the stored limits into effect, or suspends them.
-  const auto takes_effect = [&](const std::string& name) {
-    const bool is_described_only =
-        repeated.contains(name) && config_value(before, name) != config_value(after, name);
-    return plan.configs.contains(name) || (is_kept_whole(before) != is_kept_whole(after) &&
-                                           (is_kept_whole(after) || !is_described_only));
+batch_rules batch_rules_of(const kafka_topic_options& topic) {
+  const auto type = topic.configs.find("message.timestamp.type");
+  batch_rules rules{type != topic.configs.end() && type->second == "LogAppendTime"};
+  if (topic.form == settings_form::of_0_3) // not every node would refuse
+    return rules;
+  const auto most = [&topic](const char* key) {
+    return number_of_setting(topic, key).value_or(INT64_MAX);
   };
-  const auto retention = retention_of(after, bounds.kafka);
-  if (takes_effect("retention.ms")) {
-    plan.keep = retention.keep;
-    plan.age = retention.age;
-  }
-  if (takes_effect("retention.bytes"))
-    plan.bytes = retention.bytes;
-  return plan;
+  rules.needs_keys = is_compacted(topic);
+  rules.bytes_max = static_cast<std::uint64_t>(most("max.message.bytes"));
+  const auto either = most("message.timestamp.difference.max.ms");
+  rules.before_max = milliseconds{std::min(either, most("message.timestamp.before.max.ms"))};
+  rules.after_max = milliseconds{std::min(either, most("message.timestamp.after.max.ms"))};
+  return rules;
+}
+
+status check_timestamps(std::string_view record_batch, const batch_rules& rules, wall_time now,
+                        std::size_t plain_bytes_max) {
+  if (rules.has_append_time || std::min(rules.before_max, rules.after_max) == milliseconds::max())
+    return {};
+  const auto times = timestamps_of(record_batch, plain_bytes_max);
+  if (!times)
+    return {};
+  const auto refusal = [](const char* side, milliseconds most) {
+    return status{error::invalid_timestamp,
+                  "a record's timestamp is more than " + std::to_string(most.count()) + " ms " +
+                      side + " the node's clock, which the topic's message.timestamp." + side +
+                      ".max.ms or message.timestamp.difference.max.ms does not allow"};
+  };
+  if (now - times->lowest > rules.before_max)
+    return refusal("before", rules.before_max);
+  return times->highest - now > rules.after_max ? refusal("after", rules.after_max) : status{};
 }
 
 } // namespace waybill::kafka

@@ -1,19 +1,14 @@
-// Kafka's topic settings: which are valid, what they mean for Waybill's retention, and how a topic
-// is described. Source: docs/kafka.md.
+// A topic's settings as Kafka's clients change and see them. What they mean is in
+// storage/model/topic_settings.hpp. Source: docs/kafka.md.
 #pragma once
 
 #include "config/limits.hpp"
 #include "net/kafka/rules/errors.hpp"
-#include "net/kafka/rules/known_configs.hpp"
-#include "storage/model/records.hpp"
+#include "storage/model/topic_settings.hpp"
 
 #include <span>
 
 namespace waybill::kafka {
-
-using config_map = std::map<std::string, std::string>;
-
-inline constexpr milliseconds keep_for_ever = std::chrono::days{100 * 365};
 
 struct config_change {
   /// Numbers are on the wire. The last two are for lists with commas.
@@ -23,23 +18,33 @@ struct config_change {
   std::optional<std::string_view> value{}; ///< setting none removes
 };
 
-/// After a failure `configs` may be half changed.
-[[nodiscard]] status apply_changes(config_map& configs, std::span<const config_change> changes);
-/// @pre here and below, `configs` has passed `apply_changes`
-[[nodiscard]] retention_settings retention_of(const config_map& configs,
-                                              const kafka_limits& defaults);
-/// For a new topic, whose settings tools take from another's description. There `retention.ms=0`
-/// says that committed records are released, so it is removed from `configs` and drops nothing.
-[[nodiscard]] retention_settings retention_at_creation(config_map& configs,
-                                                       const kafka_limits& defaults);
-/// Whether the cleanup policy is compaction alone, so that retention deletes nothing.
-[[nodiscard]] bool is_kept_whole(const config_map& configs);
-/// 0: not set.
-[[nodiscard]] std::uint32_t min_in_sync_of(const config_map& configs);
-/// Whether the node sets the timestamps of records.
-[[nodiscard]] bool has_append_time(const config_map& configs);
-/// Of a batch as it is sent; none: the topic has no valid one.
-[[nodiscard]] std::optional<std::uint64_t> max_message_bytes_of(const config_map& configs);
+/// AlterConfigs removes the settings that it does not name, and IncrementalAlterConfigs keeps them.
+enum class alteration : std::uint8_t { replacing, incremental };
+
+/// The change for the node, and what it will make of that.
+struct planned_settings {
+  status outcome{};
+  settings_change change{};
+  topic_settings settings{};
+};
+/// With the node's defaults for topics that Kafka's clients create.
+[[nodiscard]] planned_settings plan_creation(std::span<const config_change> changes,
+                                             settings_form form, const limits& bounds);
+[[nodiscard]] planned_settings plan_alteration(const topic_settings& now,
+                                               const topic_traits& traits, alteration how,
+                                               std::span<const config_change> changes);
+
+/// Numbers are on the wire.
+enum class config_type : std::int8_t {
+  unknown = 0,
+  boolean = 1,
+  text = 2,
+  int32 = 3,
+  int16 = 4,
+  int64 = 5,
+  fraction = 6,
+  list = 7
+};
 
 struct described_config {
   /// Numbers are on the wire.
@@ -51,31 +56,23 @@ struct described_config {
   std::string_view fallback_name{};
   std::string fallback{};
 };
-/// What is in effect goes before what was set: other protocols change a topic's retention too.
-[[nodiscard]] std::vector<described_config> describe_topic_configs(const config_map& configs,
-                                                                   retention_settings retention,
-                                                                   std::uint32_t min_in_sync,
+/// By name. Written to any topic, all of them together give it this one's behaviour.
+[[nodiscard]] std::vector<described_config> describe_topic_configs(const topic_settings& settings,
+                                                                   const topic_traits& traits,
                                                                    const limits& bounds);
 
-/// AlterConfigs removes the settings that it does not name, and IncrementalAlterConfigs keeps them.
-enum class alteration : std::uint8_t { replacing, incremental };
-
-struct topic_settings {
-  const config_map& configs;
-  retention_settings retention;
-  std::uint32_t min_in_sync = 1;
+/// What a topic's settings ask of a producer's batch.
+struct batch_rules {
+  bool has_append_time = false; ///< the node sets the timestamps of records
+  bool needs_keys = false;
+  std::uint64_t bytes_max = UINT64_MAX; ///< as it is sent
+  /// How far a record's timestamp may be from the node's clock.
+  milliseconds before_max = milliseconds::max(), after_max = milliseconds::max();
 };
-/// What is absent stays as it is.
-struct planned_alteration {
-  status outcome{};
-  std::map<std::string, std::optional<std::string>> configs{}; ///< without a value: removed
-  std::optional<milliseconds> keep{}, age{};
-  std::optional<std::uint64_t> bytes{};
-};
-/// A retention that is sent as it is described changes nothing. Nor do the other described settings
-/// that come with such a `retention.ms`.
-[[nodiscard]] planned_alteration plan_alteration(const topic_settings& now, alteration how,
-                                                 std::span<const config_change> changes,
-                                                 const limits& bounds);
+[[nodiscard]] batch_rules batch_rules_of(const kafka_topic_options& topic);
+/// A malformed batch passes, since its conversion refuses it.
+/// @param plain_bytes_max of the batch without compression
+[[nodiscard]] status check_timestamps(std::string_view record_batch, const batch_rules& rules,
+                                      wall_time now, std::size_t plain_bytes_max);
 
 } // namespace waybill::kafka

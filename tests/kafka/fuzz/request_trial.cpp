@@ -136,14 +136,14 @@ private:
 
   admin_message configured(admin_message message) {
     for (auto& each : message.resources) {
-      config_map configs;
-      if (!each.outcome.is_ok() || !apply_changes(configs, each.changes).is_ok())
+      const auto plan = plan_creation(each.changes, settings_form::current, {});
+      if (!each.outcome.is_ok() || !plan.outcome.is_ok())
         continue;
-      const auto retention = retention_of(configs, {});
+      const auto retention = retention_in_effect(plan.settings, {});
       demand(retention.keep <= keep_for_ever &&
                  (retention.age.count() == 0 || retention.keep <= retention.age),
              "valid settings give a valid retention");
-      each.configs = describe_topic_configs(configs, retention, min_in_sync_of(configs), {});
+      each.configs = describe_topic_configs(plan.settings, {.min_in_sync = 1}, {});
     }
     return message;
   }

@@ -48,51 +48,88 @@ TEST_CASE("producer ids rise although the clock or the coordinator goes back") {
   CHECK(next_producer_id(merge_tables(before, after), wall_time{5ms}) == 90'000);
 }
 
-TEST_CASE("retention drops unread records only where a setting asks for it") {
-  CHECK(retention_of({}, {}) == retention_settings{7 * 24h});
-  CHECK(retention_of({}, {.retain_age = 1h}) == retention_settings{1h, 1h});
-  CHECK(retention_of({{"retention.ms", "0"}, {"retention.bytes", "9"}}, {}) ==
-        retention_settings{1ms, 1ms, 9});
-  for (const auto* const each : {"-1", "9223372036854775807"})
-    CHECK(retention_of({{"retention.ms", each}}, {.retain_age = 1h}) ==
-          retention_settings{keep_for_ever});
-  CHECK(retention_of({{"cleanup.policy", "compact"}, {"retention.ms", "5"}}, {}) ==
-        retention_settings{keep_for_ever});
-  CHECK(retention_of({{"cleanup.policy", "compact,delete"}, {"retention.ms", "5"}}, {}) ==
-        retention_settings{5ms, 5ms});
+topic_settings created(std::vector<config_change> changes,
+                       settings_form form = settings_form::current, const limits& bounds = {}) {
+  const auto plan = plan_creation(changes, form, bounds);
+  INFO(plan.outcome.message);
+  REQUIRE(plan.outcome.is_ok());
+  return plan.settings;
 }
 
-TEST_CASE("a new topic with another's described retention of 0 drops no unread record") {
-  config_map described{{"retention.ms", "0"}, {"retention.bytes", "9"}};
-  CHECK(retention_at_creation(described, {.retain_age = 1h}) == retention_settings{0ms, 0ms, 9});
-  CHECK_FALSE(described.contains("retention.ms"));
-  config_map asked{{"retention.ms", "5"}};
-  CHECK(retention_at_creation(asked, {}) == retention_settings{5ms, 5ms});
+config_change setting(std::string_view name, std::string_view value) {
+  return {name, operation::set, value};
+}
+
+TEST_CASE("retention drops unread records only where a setting asks for it") {
+  CHECK(created({}).retention == retention_settings{});
+  CHECK(created({}, settings_form::of_0_3).retention == retention_settings{7 * 24h});
+  limits aging;
+  aging.kafka.retain_age = 1h;
+  CHECK(created({}, settings_form::current, aging).retention == retention_settings{0h, 1h});
+  CHECK(created({}, settings_form::of_0_3, aging).retention == retention_settings{1h, 1h});
+  CHECK(created({setting("retention.ms", "0"), setting("retention.bytes", "9")}).retention ==
+        retention_settings{1ms, 1ms, 9});
+  for (const auto* const each : {"-1", "9223372036854775807"})
+    CHECK(created({setting("retention.ms", each)}, settings_form::current, aging).retention ==
+          retention_settings{keep_for_ever});
+  CHECK(created({setting("cleanup.policy", "compact"), setting("retention.ms", "5")})
+            .retention.is_off());
+  CHECK(created({setting("cleanup.policy", "compact,delete"), setting("retention.ms", "5")})
+            .retention == retention_settings{5ms, 5ms});
 }
 
 TEST_CASE("settings are checked, and lists change by their items") {
-  config_map configs;
-  const auto change = [&configs](config_change one) {
-    return apply_changes(configs, {&one, 1}).code;
+  auto now = usual_settings();
+  const auto change = [&now](config_change one) {
+    const auto plan = plan_alteration(now, {}, alteration::incremental, {&one, 1});
+    now = plan.outcome.is_ok() ? plan.settings : now;
+    return plan.outcome.code;
   };
   for (const auto* const name :
        {"retention.ms", "retention.bytes", "min.insync.replicas", "cleanup.policy",
-        "compression.type", "message.timestamp.type", "no name"})
-    CHECK(change({name, operation::set, "1x"}) == error::invalid_config);
+        "compression.type", "message.timestamp.type", "no name", "unknown"})
+    CHECK(change(setting(name, "1x")) == error::invalid_config);
   CHECK(change({"retention.ms", operation::append, "1"}) == error::invalid_config);
   CHECK(change({"cleanup.policy", operation::append, "compact"}) == error::none);
-  CHECK(configs == config_map{{"cleanup.policy", "delete,compact"}});
+  CHECK(now.kafka.configs == setting_texts{{"cleanup.policy", "delete,compact"}});
   CHECK(change({"cleanup.policy", operation::subtract, "delete"}) == error::none);
-  CHECK(is_kept_whole(configs));
+  CHECK(is_kept_whole(now.kafka));
+  CHECK(change({"cleanup.policy", operation::subtract, "compact"}) == error::invalid_config);
   CHECK(change({"cleanup.policy", operation::remove}) == error::none);
-  CHECK(configs.empty());
+  CHECK(now.kafka.configs.empty());
 }
 
-TEST_CASE("a topic is described by the retention that is in effect") {
-  const auto all = describe_topic_configs({{"retention.ms", "5"}}, {1s, 2s}, 1, {});
-  const auto found = std::ranges::find(all, "retention.ms", &described_config::name);
-  REQUIRE(found != all.end());
-  CHECK(found->value == "2000");
+TEST_CASE("a whole description gives any topic the behaviour of the described one") {
+  std::vector<topic_settings> all;
+  for (const auto& texts : std::vector<setting_texts>{
+           {},
+           {{topic_keys::history, "0"}},
+           {{topic_keys::trash, "0"}},
+           {{topic_keys::keep, "1000"}},
+           {{topic_keys::keep, "1000"}, {topic_keys::age, "2000"}, {topic_keys::bytes, "9"}},
+           {{topic_keys::age, "2000"}},
+           {{"retention.ms", "5"}},
+           {{"retention.ms", "-1"}},
+           {{"cleanup.policy", "compact"}, {"retention.ms", "5"}},
+           {{"cleanup.policy", "compact,delete"}}})
+    all.push_back(*changed_settings(usual_settings(), {texts}, {}));
+  const topic_traits traits{.min_in_sync = 1};
+  for (const auto& source : all) {
+    const auto described = describe_topic_configs(source, traits, {});
+    std::vector<config_change> changes;
+    changes.reserve(described.size());
+    for (const auto& each : described)
+      changes.push_back(setting(each.name, each.value));
+    const auto wanted = retention_in_effect(source, traits);
+    CHECK(retention_in_effect(created(changes), traits) == wanted);
+    for (const auto& target : all)
+      for (const auto how : {alteration::replacing, alteration::incremental}) {
+        const auto plan = plan_alteration(target, traits, how, changes);
+        INFO(plan.outcome.message);
+        REQUIRE(plan.outcome.is_ok());
+        CHECK(retention_in_effect(plan.settings, traits) == wanted);
+      }
+  }
 }
 
 } // namespace waybill::kafka::cluster_tests

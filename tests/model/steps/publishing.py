@@ -25,7 +25,7 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
     ttl += delay if ttl else 0
     if topic.is_exclusive:
         via, delay, prepare = "amqp", 0, False
-    elif via in ("amqp", "kafka") and (delay or prepare) or via == "kafka" and ttl:
+    elif via in ("amqp", "kafka") and (delay or prepare) or via == "kafka" and (ttl or topic.was_compacted and not key):
         via = "http"
     now = time.time()
     is_retried = via == "kafka" and defaults

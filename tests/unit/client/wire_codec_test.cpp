@@ -86,6 +86,8 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &list_all_topics_request::call,
                                  &create_topic_with_trash_request::call,
                                  &set_topic_with_trash_request::call,
+                                 &create_topic_with_settings_request::call,
+                                 &set_topic_settings_request::call,
                                  &delete_topic_permanently_request::call,
                                  &delete_group_permanently_request::call,
                                  &purge_topic_permanently_request::call,

@@ -457,6 +457,29 @@ TEST_CASE("the sample has every key at its default", "[config]") {
     CHECK(std::ranges::count(*assignments, each.key, &assignment::key) == 1);
 }
 
+TEST_CASE("every setting in the files of release 0.3.0 is still taken", "[config]") {
+  const std::filesystem::path folder = WAYBILL_SOURCE_DIR "/tests/unit/config/samples-0.3.0";
+  for (const auto* const name : {"package.ini", "container.ini", "cluster.ini"}) {
+    const auto assignments = read_config_file(folder / name);
+    REQUIRE(assignments);
+    for (const auto& each : *assignments) {
+      INFO(each.place);
+      const auto key = std::ranges::find(options(), each.key, &option::key);
+      REQUIRE(key != options().end());
+      node_settings values;
+      CHECK_FALSE(assign(*key, each.value, values));
+    }
+  }
+}
+
+TEST_CASE("only a size that the node can derive may be auto", "[config]") {
+  node_config config;
+  accept(config, {"--storage.history-bytes=auto"});
+  CHECK(config.values().bounds.storage.history_bytes == automatic_bytes);
+  CHECK_THAT(config_text(config.values()), Catch::Contains("history-bytes = auto"));
+  CHECK_THAT(refusal({"--storage.disk-free-min=auto"}), Catch::Contains("out of range"));
+}
+
 TEST_CASE("a file of what differs from the defaults shows the other keys as comments", "[config]") {
   node_settings settings;
   settings.node.data_dir = "/var/lib/waybill";

@@ -97,6 +97,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
       {isCompacted && <p>A key that moves to a new partition also keeps its last value in the old one.</p>}
       <Field label="Replicas" name="replicas" type="number" min={1} />
       <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
+      <Field label="History: replay consumed messages for" name="history" placeholder="such as 1d, or default" />
       <Field label="Maximum age" name="retain_age" placeholder="such as 30d" />
       <Field label="Maximum size of each partition" name="retain_bytes" placeholder="such as 10GB" />
       <Field label="Keep what is discarded in the trash for" name="trash" placeholder="such as 12h, or default" />
@@ -115,9 +116,12 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
           "Kafka configs": configs.length > 0 && <Foreign text={configs.join(" ")} most={4096} />,
           Compaction: isCompacted && "keeps each key’s last message",
           "Consumed messages are deleted":
-            retention.keep_ms > 0
-              ? `when they are ${span(retention.keep_ms)} old`
-              : "when every group is done with them",
+            isCompacted && retention.age_ms === 0
+              ? "when their key has a later one"
+              : Math.max(retention.keep_ms, row.history_ms) > 0
+                ? `when they are ${span(Math.max(retention.keep_ms, row.history_ms))} old`
+                : "when every group is done with them",
+          History: row.history_ms > 0 ? `${span(row.history_ms)}, as far as the disk allows` : "none",
           Trash: retention.trash_ms !== undefined && (retention.trash_ms > 0 ? span(retention.trash_ms) : "none"),
           "Unconsumed messages are deleted": (
             <>
