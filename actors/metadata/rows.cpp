@@ -242,17 +242,12 @@ record_facts facts_of(std::string_view key, std::string_view text) {
       ->facts(key, text);
 }
 
-retention_settings deleting_least(const retention_settings& one, const retention_settings& other) {
-  return waybill::deleting_least({one}, {other}).retention;
-}
-
 topic_record later_or_safer(const topic_record& own, topic_record theirs) {
   const auto highest = counts_of(own.partitions > theirs.partitions ? own : theirs);
   if (rank_of(own) > rank_of(theirs)) {
     theirs = own;
   } else if (rank_of(own) == rank_of(theirs)) {
-    auto safer =
-        waybill::deleting_least({theirs.retention, theirs.kafka}, {own.retention, own.kafka});
+    auto safer = deleting_least({theirs.retention, theirs.kafka}, {own.retention, own.kafka});
     theirs.retention = safer.retention;
     theirs.kafka = std::move(safer.kafka);
   }

@@ -14,9 +14,6 @@ namespace waybill::metadata {
 [[nodiscard]] topic_record later_or_safer(const topic_record& own, topic_record theirs);
 /// The revision of a topic's record before its last change. 0: there was none.
 [[nodiscard]] std::uint64_t previous_revision(std::string_view topic_text);
-/// Under it no message goes that either of the two would keep.
-[[nodiscard]] retention_settings deleting_least(const retention_settings& one,
-                                                const retention_settings& other);
 /// A user's record without the tokens that the other record has revoked.
 [[nodiscard]] std::string without_revoked_tokens(const std::string& record,
                                                  const std::string& other);
