@@ -7,17 +7,6 @@
 
 namespace waybill {
 
-std::optional<std::string> objection_to(const retention_settings& s) {
-  const auto day = std::chrono::hours{24};
-  const auto longest = 100 * 365 * day; // stamps and spans of this size still add up
-  if (s.keep < milliseconds{0} || s.age < milliseconds{0} || s.keep > longest || s.age > longest)
-    return "a topic's keep and retain-age must be durations from 0 (off) to 100 years";
-  if (s.age > milliseconds{0} && s.keep > s.age)
-    return "a topic cannot keep messages for longer than its retain-age, after which they are "
-           "deleted";
-  return std::nullopt;
-}
-
 std::optional<std::string> objection_to(const message_times& times,
                                         const retention_settings& settings, wall_time now) {
   const auto gone = now + settings.age;

@@ -15,8 +15,6 @@
 
 namespace waybill {
 
-/// @returns a sentence on what is wrong with the settings; none: they are valid
-[[nodiscard]] std::optional<std::string> objection_to(const retention_settings& settings);
 /// Objects to a message published now if retention by age would drop it before it is due. The words
 /// follow "the message has". None: no objection.
 [[nodiscard]] std::optional<std::string>

@@ -179,14 +179,6 @@ TEST_CASE("a log that was begun before marks were made counts from its next entr
   CHECK(p.look().change == retention_record{at(1'001), {}});
 }
 
-TEST_CASE("settings that contradict each other are refused", "[retention]") {
-  CHECK_FALSE(objection_to(retention_settings{}));
-  CHECK_FALSE(objection_to({.keep = 1h, .age = 1h}));
-  CHECK(objection_to({.keep = 2h, .age = 1h}));
-  CHECK(objection_to({.keep = -1ms}));
-  CHECK(objection_to({.age = 1'000'000h}));
-}
-
 TEST_CASE("a message whose time comes when retention has taken it is objected to, with both times",
           "[retention]") {
   const message_times next_week{.not_before = morning + 168h};
