@@ -96,8 +96,8 @@ void history::tick_clients() {
 /// What nobody needs goes at any time; generations end somewhere. On a full disk all of it goes.
 void history::drop_some() {
   for (auto& each : s.hosts) {
-    if (each.is_awake() && each.disk->small_bytes > 0 && s.time.chance(200))
-      evict_from(each);
+    if (each.is_awake() && s.time.chance(each.disk->small_bytes > 0 ? 200 : 50))
+      make_space(each);
     if (each.process && s.time.chance(dropped_per_mille))
       s.eyes.trash().check_stored(each);
     if (each.process && each.disk->is_short_of_room()) {
@@ -234,7 +234,6 @@ void history::suffer(trouble what) {
 /// There is still room for all but new messages; or not even that.
 void history::fill_disk(host& some, milliseconds while_it_lasts) {
   some.is_full = s.was_disk_full = true;
-  s.eyes.trash().allow_evictions();
   some.disk->is_full = s.time.chance(500);
   s.seen.saw("disk full");
   tell(some, some.disk->is_full ? "has no room at all on its disk" : "has a full disk");
@@ -383,8 +382,7 @@ void history::do_as_people(trouble what, hosted_leader& at) {
   case trouble::seek:
     return seek(at, group);
   case trouble::group_churn:
-    s.seen.saw("group deleted");
-    return served.groups(at.now()).discard(group, draw_discard(), unheard);
+    return remove_group(at, group);
   case trouble::redrive:
     if (s.time.chance(700))
       return served.letters(at.now()).redrive(group, some_letters(group), unheard);
@@ -392,12 +390,7 @@ void history::do_as_people(trouble what, hosted_leader& at) {
   case trouble::transfer:
     return transfer(at, group);
   case trouble::retention:
-    s.retention = {};
-    if (s.time.chance(500))
-      s.retention = {.keep = milliseconds{s.time.below(400)},
-                     .age = {},
-                     .bytes = s.time.chance(300) ? 2'000u : 0u};
-    return served.retention(at.now()).set(s.retention);
+    return change_retention(at);
   case trouble::policy:
     return set_group(at, number);
   case trouble::filter:

@@ -57,7 +57,11 @@ private:
   [[nodiscard]] discard_options draw_discard();
   void use_trash(hosted_leader& at);
   void restore(hosted_leader& at, std::uint64_t item);
-  void evict_from(const host& at);
+  void remove_group(hosted_leader& at, const std::string& group);
+  void change_retention(hosted_leader& at);
+  void doubt_retention();
+  void make_space(const host& at);
+  void ask_leader(const host& from, const trash_request& request);
   void transfer(hosted_leader& at, const std::string& group);
   [[nodiscard]] std::vector<message_offset> some_letters(const std::string& group);
   void add_consumers();

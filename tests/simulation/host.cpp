@@ -24,6 +24,11 @@ moment host::now() const {
   return {steady, wall_time{year_2026 + steady + clock_ahead}};
 }
 
+bool host::has_version_0_4() const {
+  const auto first = scene_.how.finalized;
+  return first == milliseconds{0} || scene_.time.now() >= first + milliseconds{80 * (number - 1)};
+}
+
 bool host::is_awake() const { return process && paused_until <= scene_.time.now(); }
 
 bool host::is_listed(process_id which) const {

@@ -39,6 +39,8 @@ public:
   [[nodiscard]] bool is_listed(process_id which) const;
   /// Free space is below the minimum: something else has taken it, or the node's own data have.
   [[nodiscard]] bool is_disk_full() const { return is_full || disk->is_short_of_room(); }
+  /// The nodes hear of cluster version 12 one after the other.
+  [[nodiscard]] bool has_version_0_4() const;
   /// Something is not on the disk yet.
   [[nodiscard]] bool is_writing() const { return !waiting_.empty(); }
   void start();

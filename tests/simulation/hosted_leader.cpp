@@ -44,6 +44,11 @@ leader_terms terms_of(const scene& s, const host& at, won_claim won,
           .broadcast_grace = milliseconds{s.how.broadcast ? 150 : 0}};
 }
 
+retention_settings as_told(const scene& s, retention_settings settings) {
+  settings.is_in_doubt = settings.is_in_doubt && !s.makes(mistake::trusts_outdated_settings);
+  return settings;
+}
+
 std::string words_for(const group_record& record) {
   static constexpr std::array<const char*, 14> words{"",
                                                      "begins",
@@ -70,7 +75,7 @@ std::string words_for(const group_record& record) {
 
 hosted_leader::hosted_leader(scene& s, host& at, won_claim won, std::vector<peer_sight> peers)
     : scene_{s}, at_{at}, replicas_(s, at, *this, disk_, served_),
-      served_(terms_of(s, at, std::move(won), std::move(peers)), s.retention, s.bounds,
+      served_(terms_of(s, at, std::move(won), std::move(peers)), as_told(s, s.retention), s.bounds,
               {{disk_, replicas_, replicas_}, *this, *this, *this, transfers_, *this}) {
   served_.observe(*this);
   if (s.makes(mistake::trash_fills_disk))
@@ -85,6 +90,10 @@ void hosted_leader::watch() {
       gone.push_back(who);
   for (const auto who : gone)
     leave(who, leaving::vanished);
+}
+
+void hosted_leader::set_retention(const retention_settings& settings) {
+  served_.retention(now()).set(as_told(scene_, settings));
 }
 
 // ---- Sessions -----------------------------------------------------------------------------------
@@ -392,6 +401,8 @@ void hosted_leader::check_expiry(const group_record& record) const {
 }
 
 void hosted_leader::leads() {
+  if (scene_.makes(mistake::forgets_settlement_times))
+    planted_mistakes::backdate_settlements(rules().state());
   scene_.time.tell([&] {
     return at_.title() + " leads epoch " + std::to_string(rules().leading().value) +
            " from entry " + std::to_string(rules().commits().start().value);
@@ -399,6 +410,8 @@ void hosted_leader::leads() {
 }
 
 void hosted_leader::turned() {
+  if (scene_.makes(mistake::history_from_publish) && rules().is_leading())
+    planted_mistakes::backdate_settlements(rules().state());
   if (!scene_.makes(mistake::counts_held_as_waiting) || !rules().is_leading() ||
       std::exchange(has_turned_, true))
     return;
@@ -410,6 +423,7 @@ void hosted_leader::turned() {
 }
 
 void hosted_leader::appended(const entry& e) {
+  scene_.eyes.keeping().appended(at_, e, served_.context().retention());
   if (e.kind == entry_kind::group)
     check_expiry(*decode_group_record(e.body.view()));
   scene_.seen.saw("lives of messages written down", e.kind == entry_kind::history);

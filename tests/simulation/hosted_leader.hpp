@@ -61,6 +61,7 @@ public:
   [[nodiscard]] moment now() const { return at_.now(); }
   /// Finds the connections that have broken.
   void watch();
+  void set_retention(const retention_settings& settings);
 
   // ---- What sessions do for their clients
   void open(const opening_request& request, answer_to<opened_here> answer);
@@ -79,6 +80,7 @@ public:
 
 private:
   [[nodiscard]] bool is_disk_full() const override { return at_.is_disk_full(); }
+  [[nodiscard]] bool has_version_0_4() const override { return at_.has_version_0_4(); }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return 0; }
   [[nodiscard]] std::uint64_t draw() override { return scene_.time.draw_number(); }
 

@@ -109,6 +109,8 @@ public:
   [[nodiscard]] result<std::optional<std::string>> record(const std::string& key) const override;
   [[nodiscard]] result<std::vector<std::pair<std::string, std::string>>>
   records(const std::string& prefix) const override;
+  /// A generation has sixteen indexes. An entry counts whole, as its firmest message does.
+  [[nodiscard]] std::vector<generation_usage> usage() const override;
   [[nodiscard]] std::unique_ptr<store_pin> pin() const override;
   [[nodiscard]] store_statistics statistics() const override;
   [[nodiscard]] result<std::uint64_t> disk_free() const override;

@@ -1,6 +1,8 @@
 // What the world does to a modelled disk, and what a witness sees of it.
 #include "model_store.hpp"
 
+#include "actors/rules/delivery/offset_ranges.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -172,6 +174,37 @@ void model_store::drop(copy& from, log_index index) {
                  {before->offsets.first, at->offsets.end}};
       ranges.erase(at);
     }
+}
+
+std::vector<generation_usage> model_store::usage() const {
+  constexpr std::uint64_t indexes_of_generation = 16;
+  std::vector<generation_usage> journal;
+  for (const auto& [id, of] : copies_) {
+    const checkpoint none;
+    const auto& newest = of.newest ? *of.newest : none;
+    const auto& space = newest.state.space;
+    const auto firm = without(without(newest.needed, space.history), space.trash);
+    std::optional<std::uint64_t> number;
+    for (const auto& [index, e] : of.log) {
+      const auto offsets = offsets_of(e);
+      if (const auto own = index.value / indexes_of_generation; std::exchange(number, own) != own)
+        journal.push_back({0, {{id, offsets}}});
+      const auto bytes = entry_header_bytes + e.body.size();
+      journal.back().bytes += bytes;
+      auto& share = journal.back().shares.front();
+      share.offsets.end = offsets.end;
+      const bool has_messages = e.message_count > 0;
+      if (index > newest.state.at.index || (has_messages && meets(firm, offsets))) {
+        share.firm_bytes += bytes;
+      } else if (has_messages && meets(space.trash, offsets)) {
+        share.trash_bytes += bytes;
+      } else if (has_messages && meets(space.history, offsets)) {
+        share.history_bytes += bytes;
+        share.history_end = offsets.end;
+      }
+    }
+  }
+  return journal;
 }
 
 // ---- What a witness sees ------------------------------------------------------------------------

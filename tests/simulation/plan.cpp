@@ -48,9 +48,32 @@ std::string_view to_string(mistake what) {
       "a new leader counts held messages as waiting",
       "reclaiming ignores the trash",
       "a new replica is filled without the trash",
-      "the trash fills the disk"};
+      "the trash fills the disk",
+      "outdated settings empty the trash",
+      "history counts from the publish alone",
+      "a new leader forgets when messages were settled",
+      "the planner takes an owed message"};
   return names.at(static_cast<std::size_t>(what));
 }
+
+namespace {
+
+void draw_history(plan& p, std::mt19937_64& random) {
+  const auto below = [&](std::uint32_t n) { return static_cast<std::uint32_t>(random() % n); };
+  if (p.planted != mistake::none && p.planted < mistake::history_from_publish)
+    return;
+  if (below(5) != 0)
+    p.history = milliseconds{1 + below(800)};
+  if (below(4) == 0)
+    p.history_bytes = 1 + below(8'000);
+  if (below(5) == 0)
+    p.finalized = below(2) == 0 ? std::chrono::hours{1} : milliseconds{1 + below(1'000)};
+  p.copies = p.small_disk_bytes == 0 && below(4) == 0; // nobody may ever claim what it has read
+  if (p.small_disk_bytes == 0 && below(12) == 0)
+    p.troubled *= 2; // history is dated by whole seconds
+}
+
+} // namespace
 
 plan draw_plan(std::uint64_t seed, mistake planted) {
   std::mt19937_64 random{seed};
@@ -111,6 +134,7 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
                                            planted == mistake::reads_position_unchecked;
   const bool visits_trash = planted == mistake::none ? below(5) != 0 : p.checks_trash();
   p.weights[static_cast<std::size_t>(trouble::trash)] = visits_trash ? below(10) : 0;
+  draw_history(p, random);
   return p;
 }
 
@@ -144,6 +168,14 @@ std::string to_text(const plan& p) {
     text += "; closed if empty";
   if (p.small_disk_bytes > 0)
     text += "; disks of " + std::to_string(p.small_disk_bytes) + " bytes";
+  if (p.history > milliseconds{0})
+    text += "; history of " + std::to_string(p.history.count()) + " ms";
+  if (p.history_bytes > 0)
+    text += "; at most " + std::to_string(p.history_bytes) + " bytes of history";
+  if (p.finalized > milliseconds{0})
+    text += "; finalized after " + std::to_string(p.finalized.count()) + " ms";
+  if (p.copies)
+    text += "; a group that claims nothing";
   std::string kinds;
   for (std::size_t i = 0; i < troubles; ++i)
     if (p.weights[i] > 0)
@@ -164,16 +196,20 @@ std::vector<plan> simpler_than(const plan& p) {
     if (p.weights[i] > 0)
       without([i](plan& less) { less.weights[i] = 0; });
   for (const auto field : {&plan::lost, &plan::late, &plan::twice, &plan::taking,
-                           &plan::small_disk_bytes, &plan::prepared})
+                           &plan::small_disk_bytes, &plan::prepared, &plan::history_bytes})
     if (p.*field > 0)
       without([field](plan& less) { less.*field = 0; });
   for (const auto field : {&plan::producers, &plan::groups, &plan::consumers})
     if (p.*field > 1)
       without([field](plan& less) { --(less.*field); });
+  for (const auto field : {&plan::history, &plan::finalized})
+    if (p.*field > milliseconds{0})
+      without([field](plan& less) { less.*field = {}; });
   if (p.nodes > p.replicas)
     without([](plan& less) { --less.nodes; });
-  for (const auto field : {&plan::ordered, &plan::closes, &plan::filters, &plan::limits,
-                           &plan::priorities, &plan::single_active, &plan::broadcast, &plan::kafka})
+  for (const auto field :
+       {&plan::ordered, &plan::closes, &plan::filters, &plan::limits, &plan::priorities,
+        &plan::single_active, &plan::broadcast, &plan::kafka, &plan::copies})
     if (p.*field)
       without([field](plan& less) { less.*field = false; });
   return all;

@@ -79,6 +79,10 @@ enum class mistake : std::uint8_t {
   reclaims_trash,           ///< a checkpoint does not list the trash as needed
   fills_without_trash,      ///< a new replica does not get the dead letters of the trash
   trash_fills_disk,         ///< nothing is ever evicted
+  trusts_outdated_settings, ///< a leader is not told that its settings are in doubt
+  history_from_publish,     ///< whenever the messages were settled
+  forgets_settlement_times, ///< a new leader takes all settled messages for long settled
+  planner_takes_owed,       ///< a cut of history frees its generations whole
   count_
 };
 [[nodiscard]] std::string_view to_string(mistake what);
@@ -107,6 +111,10 @@ struct plan {
   bool priorities = false;            ///< messages and consumers have priorities
   bool single_active = false;         ///< groups have a single active consumer, most of the time
   bool kafka = false;                 ///< an idempotent producer, and a group that commits offsets
+  milliseconds history{};             ///< the topic's period at first; 0: it has none
+  std::uint32_t history_bytes = 0;    ///< on each node; 0: only the disk bounds it
+  milliseconds finalized{};           ///< when the first node has cluster version 12
+  bool copies = false;                ///< the last group claims nothing
 
   /// A mistake that does not concern the trash must be found by the check that is meant for it.
   [[nodiscard]] bool checks_trash() const {

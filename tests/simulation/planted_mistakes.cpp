@@ -2,6 +2,7 @@
 #include "planted_mistakes.hpp"
 
 #include "actors/rules/delivery/groups_content.hpp"
+#include "actors/rules/delivery/offset_reading.hpp"
 #include "storage/model/entries_codec.hpp"
 
 #include <algorithm>
@@ -91,6 +92,14 @@ void planted_mistakes::overrule(const replicated_state& of, const transaction_de
     table.rolled_back_.remove(just(last.offset));
   else
     table.rolled_back_.add(just(last.offset));
+}
+
+void planted_mistakes::backdate_settlements(const replicated_state& of) {
+  auto& history = of.groups().content_->history;
+  auto changed = history.snapshot();
+  if (changed.from)
+    changed.settled = {{first_unread(of.groups()), wall_time{}}};
+  history = partition_history{changed};
 }
 
 void planted_mistakes::reopen_rollbacks(const replicated_state& of, const entry& e,

@@ -32,6 +32,8 @@ struct planted_mistakes {
   static void trust_unknown_producers(sequence_table& of) { of.forgotten_ids_end_ = UINT64_MAX; }
   /// The leader takes it that an entry which releases items is still under way.
   static void never_release(served_partition& of) { of.trash(moment{}).is_releasing_ = true; }
+  /// The settled messages count as settled long ago.
+  static void backdate_settlements(const replicated_state& of);
   /// If the entry that was just applied is a seek, it also reopens rolled-back messages.
   /// @param listener null at a follower
   static void reopen_rollbacks(const replicated_state& of, const entry& e,

@@ -48,11 +48,11 @@ scene::scene(const plan& p, world& shared, sightings& s, scene* transfers_from)
     hosts.emplace_back(*this, number);
   for (std::uint64_t number = 1; number <= how.replicas; ++number)
     record.replicas.push_back(number);
+  retention.history = how.history;
   if (!has_small_disks() || source)
     return;
   bounds.delivery.attempts_max = attempts_on_small_disks;
   bounds.trash.keep = std::chrono::hours{24}; // only evictions make room
-  eyes.trash().allow_evictions();
   for (auto& each : hosts)
     if ((how.small_disk_nodes >> (each.number - 1) & 1) != 0)
       each.disk->small_bytes = how.small_disk_bytes;

@@ -74,6 +74,17 @@ constexpr std::array rare_cases{
     "discard by retention",
     "discard by seek",
     "discard by unfetched-commit",
+    "discard by unverified-commit",
+    "group restored like its twin",
+    "group restored without a backlog",
+    "history beside a new group",
+    "history cut for space",
+    "history ended by age",
+    "history kept in doubt",
+    "history purged for good",
+    "history read again",
+    "history read by a group that claims nothing",
+    "history turned off",
     "item restored in place",
     "permanent discard",
     "restore refused by a limit",
@@ -289,6 +300,17 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"lacks a dead letter of the trash"};
   case mistake::trash_fills_disk:
     return {"nothing is confirmed after the troubles", "do not come to rest"};
+  case mistake::trusts_outdated_settings:
+    return {"an item expires before its time"};
+  case mistake::history_from_publish:
+  case mistake::forgets_settlement_times:
+    return {"history ends too soon after its settlement"};
+  case mistake::planner_takes_owed:
+    return {"a discarded message is not in the trash", "is released, and not in the trash"};
+  case mistake::takes_silence_for_refusal:
+    return {"committed",          "too few disks",         "another log",
+            "this must be true",  "does not go out again", "nobody leads",
+            "do not come to rest"};
   default: // a log that is not what was confirmed, a rule that finds it so, or nothing goes on
     return {"committed",         "too few disks",         "another log",
             "this must be true", "does not go out again", "nobody leads"};

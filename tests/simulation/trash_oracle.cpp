@@ -76,7 +76,7 @@ void trash_oracle::read(const entry& e, const std::map<message_offset, std::stri
     state_.emplace(scene_.bounds, partition_snapshot{}, milliseconds{});
   if (e.kind != entry_kind::delivery && e.kind != entry_kind::group &&
       e.kind != entry_kind::redrive && e.kind != entry_kind::retention) {
-    (void)state_->apply(e, {}, nullptr);
+    keeping_.read(e, state_->apply(e, {}, nullptr), *state_);
   } else {
     const auto before = look();
     const auto changes = state_->apply(e, {}, nullptr);
@@ -89,7 +89,10 @@ void trash_oracle::read(const entry& e, const std::map<message_offset, std::stri
       check_release(*record, before, texts);
     else if (terms_of(e, changes).authority != final_user)
       check_trash(changes, before, after);
+    keeping_.read(e, changes, *state_);
   }
+  if (e.kind == entry_kind::epoch_start)
+    led_from_ = e.first_offset;
   last_batch_ = offsets_of(e);
 }
 
@@ -124,11 +127,15 @@ void trash_oracle::check_groups(const entry& e, const applied_entry& changes, co
                   state_->groups().unclaimed_below(state_->next_offset()));
 }
 
+/// From cluster version 12 on, a leader takes it that earlier ones have sent all that they had.
 void trash_oracle::check_commit(const entry& e, const group_record& record,
                                 const picture& before) const {
   const auto acked = common(without(record.purged, record.unfetched),
                             part_of(before.groups, record.group).messages);
-  demand(common(acked, fetched_.outside({{}, e.first_offset})).empty(),
+  const auto known_from = keeping_.has_version_0_4(e) ? led_from_ : message_offset{};
+  demand(record.discard.cause != discard_cause::unverified_commit || !keeping_.has_version_0_4(e),
+         "a commit is recorded as unverified although there is history");
+  demand(common(acked, fetched_.outside({known_from, e.first_offset})).empty(),
          "a commit acknowledges a message that nobody has fetched");
 }
 
@@ -158,7 +165,9 @@ void trash_oracle::check_release(const group_record& record, const picture& befo
     if (const auto found = before.labels.find(id);
         found != before.labels.end() && record.exit == trash_exit::expired)
       demand(record.discard.at >= found->second.terms.until, "an item expires before its time");
-  demand(record.exit != trash_exit::evicted || may_evict_, "an item is evicted from a roomy disk");
+  demand(record.exit != trash_exit::evicted ||
+             std::ranges::all_of(record.items, [this](auto id) { return may_evict_.contains(id); }),
+         "an item is evicted, and no planner has asked");
   demand(record.exit != trash_exit::emptied || record.discard.authority == final_user,
          "the trash is emptied, and nobody has asked");
   if (record.exit != trash_exit::restored)

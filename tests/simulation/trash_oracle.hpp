@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/replication/replicated_state.hpp"
+#include "keeping_oracle.hpp"
 
 #include <map>
 #include <optional>
@@ -29,10 +30,13 @@ public:
   /// Before the entry that is being read. A restore may come just after its item has gone.
   [[nodiscard]] bool has_item(std::uint64_t id) const;
   /// After a leader by force, before the log is read again.
-  void forget_log() { state_.reset(); }
+  void forget_log() {
+    state_.reset();
+    keeping_.forget_log();
+  }
   void fetched(offset_range offsets) { fetched_.add(offsets); }
-  /// A node's disk may need the space from now on.
-  void allow_evictions() { may_evict_ = true; }
+  void planned_eviction(std::uint64_t item) { may_evict_.insert(item); }
+  [[nodiscard]] keeping_oracle& keeping() { return keeping_; }
   /// Everything that the node's newest checkpoint has in the trash is on its disk.
   void check_stored(const host& at) const;
 
@@ -59,7 +63,9 @@ private:
   std::optional<replicated_state> state_;
   offset_set fetched_;
   offset_range last_batch_{}; ///< the messages of the entry before
-  bool may_evict_ = false;
+  std::set<std::uint64_t> may_evict_;
+  message_offset led_from_; ///< the log's end when its last leader began
+  keeping_oracle keeping_{scene_};
 };
 
 } // namespace waybill::simulation

@@ -101,6 +101,7 @@ void witness::keeps_books(const replicated_state& state) {
   }
   check_closed(state);
   transactions_.check_counts(groups.transactions(), state.at().index);
+  trash_.keeping().check_replica(state);
   const auto place = state.at().index.value - 1;
   if (place == books_.size())
     books_.push_back(std::move(digests));
@@ -405,7 +406,8 @@ void witness::group_changed(const group_record& what, const replicated_state& af
   }
   if (restores) {
     g.comes_back.clear();
-    opened_again(g, what.purged.front().first, at, state.next_offset);
+    opened_again(g, what.purged.empty() ? what.start : what.purged.front().first, at,
+                 state.next_offset);
   }
   g.attempts_max = std::max(g.attempts_max, what.policy.attempts_max);
   if ((what.action != group_action::create && !restores) || now == state.groups.end() ||

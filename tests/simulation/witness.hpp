@@ -97,6 +97,7 @@ public:
   void releases(log_index applied, const std::string& group, message_offset what);
   [[nodiscard]] transaction_oracle& transactions() { return transactions_; }
   [[nodiscard]] trash_oracle& trash() { return trash_; }
+  [[nodiscard]] keeping_oracle& keeping() { return trash_.keeping(); }
 
   /// At the end: every receipt stands, and no group has settled what nobody settled for it.
   void judge(const replicated_state& state) const;

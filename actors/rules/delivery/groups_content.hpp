@@ -91,8 +91,9 @@ struct groups_state::content {
   /// Whether only history or the trash can bring the message back.
   [[nodiscard]] bool is_settled_for_good(message_offset offset) const;
   [[nodiscard]] bool is_settled_for_good(offset_range range) const;
-  /// Comes before a group gets what others have settled.
-  void settle_for_good() { settled_by_all = settled_for_good(); }
+  /// Comes before a group gets what others have settled. A message stays in `settled_by_all` while
+  /// it is history, and while only groups that claim nothing read it again.
+  void settle_for_good() { settled_by_all = settled_for_new_group(); }
   /// The group's prepared messages that wait for a decision.
   [[nodiscard]] offset_set undecided_in(const group& g) const {
     return g.unsettled_of(transactions.undecided_offsets(), next);

@@ -116,6 +116,9 @@ void groups_state::content::keep_unclaimed(const group& starting,
     for (const auto& range : each.settled().ranges())
       waiting.remove(range);
   }
+  if (starting.policy().claims_nothing) // it may have read history
+    for (const auto& range : settled_by_all.ranges())
+      waiting.remove(range);
   unclaimed.unite(waiting);
   ++revivals; // readers wait for delayed ones among them
 }
@@ -182,6 +185,8 @@ offset_set groups_state::content::out_of_reach_for_new_group() const {
     discarded.emplace(item.label.group, &item.messages);
   for (auto at = groups.begin(); at != groups.end() && !only_in_trash.empty(); ++at) {
     const auto& [name, each] = *at;
+    if (each.policy().claims_nothing)
+      continue;
     auto received = common(only_in_trash, each.settled().inside({each.start_offset(), next}));
     for (auto [item, end] = discarded.equal_range(name); item != end && !received.empty(); ++item)
       received = without(received, item->second->ranges());
@@ -195,8 +200,9 @@ offset_set groups_state::content::out_of_reach_for_new_group() const {
 
 void groups_state::content::reopened(group& g, const std::vector<offset_range>& messages,
                                      const discard_terms& terms, groups_listener* listener) {
-  for (const auto& range : messages)
-    settled_by_all.remove(range); // the trash has kept them, if they were there
+  if (!g.policy().claims_nothing)
+    for (const auto& range : messages)
+      settled_by_all.remove(range); // the trash has kept them, if they were there
   trash.remove_messages([&g](const trash_label& each) { return each.group == g.name(); }, messages,
                         removal_by(terms, trash_exit::restored));
   for (const auto& range : messages) {
@@ -226,11 +232,14 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   if (!is_in_place)
     return;
   auto& g = *find(r.group);
-  if (is_empty) {
-    if (g.policy().kind == group_kind::offsets && !g.position().offset)
-      g.set_position({g.floor()});
+  // Replicas of release 0.3.0 set no position here, and know neither empty items nor history.
+  if ((is_empty || history.from()) && g.policy().kind == group_kind::offsets &&
+      !g.position().offset)
+    g.set_position({g.floor()});
+  if (is_empty)
     return trash.end_if_empty(id, removal_by(r.discard, trash_exit::restored));
-  }
+  if (g.policy().claims_nothing)
+    settle_for_good();
   for (const auto& range : messages)
     g.unhide(range);
   for (const auto& range : dead_letters)

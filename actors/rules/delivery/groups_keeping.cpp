@@ -49,7 +49,8 @@ offset_set groups_state::content::settled_for_new_group() const {
 offset_set groups_state::content::settled_for_good() const {
   if (!history.from())
     return settled_for_new_group();
-  auto settled = without_ranges(settled_for_new_group(), history.ranges(next));
+  auto settled = not_kept(settled_in_common());
+  settled.add({message_offset{}, transactions.known_from()});
   settled.unite(transactions.rolled_back());
   return settled;
 }
@@ -158,7 +159,11 @@ void groups_state::content::keep_history(const retention_record& r) {
     return history.end();
   if (r.history == history_action::keep && (!history.from() || r.history_from < history.from()))
     history.begin(settled_for_good(), next);
-  history.advance(std::max(std::min(r.history_from, next), dropped_below));
+  auto to = std::min(r.history_from, next);
+  if (r.history == history_action::keep) // an entry that was under way may have reopened messages
+    for (const auto& owed : settled_in_common().outside({message_offset{}, to}))
+      to = std::min(to, owed.first);
+  history.advance(std::max(to, dropped_below));
   if (history.from())
     history.note_cut(r.cut_before);
 }

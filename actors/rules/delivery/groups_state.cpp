@@ -165,7 +165,8 @@ void groups_state::content::create(const group_record& r, groups_listener* liste
   keep_unclaimed(made, waiting);
   const auto open = made.settled().outside({message_offset{}, next});
   for (const auto& range : open) {
-    settled_by_all.remove(range); // the trash has kept them, if they were there
+    if (!r.policy.claims_nothing)
+      settled_by_all.remove(range); // the trash has kept them, if they were there
     revive_times(range);
   }
   trash.remove_messages([&r](const trash_label& each) { return each.group == r.group; }, open,
@@ -212,7 +213,7 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
 /// Messages that every group has settled may be gone, so only the trash brings one of them again.
 void groups_state::content::seek(group& g, const group_record& r, groups_listener* listener) {
   settle_for_good();
-  const auto gone = with_unloaded(trash.seekable().empty() ? settled_by_all : out_of_reach());
+  const auto gone = with_unloaded(out_of_reach());
   const offset_range skipped{message_offset{}, std::min(r.start, next)};
   discard(&g, {discard_cause::seek, r.discard, {&skipped, 1}, {}, r.kept_until, r.scope});
   const auto again = g.go_back({skipped.end, next}, gone, addressed);

@@ -44,10 +44,8 @@ bool compaction_handler::lacks_space() const {
 
 void compaction_handler::charge_reserve(const shared_bytes& piece) {
   const auto header = decode_piece_header(piece.view());
-  if (!header || !is_a_disk_full(context_)) {
-    reserve_used_ = 0;
+  if (!header || !is_a_disk_full(context_))
     return;
-  }
   const auto saved =
       header->removed.all().count * context_.lead().state().keeper().message_bytes_mean();
   reserve_used_ += static_cast<std::int64_t>(piece.size()) - static_cast<std::int64_t>(saved);
@@ -102,6 +100,8 @@ void compaction_handler::look() {
       std::min(compaction_interval_max, context_.bounds().partitions.retention_interval);
   const auto lag_min = settings_->lag_min;
   rest(std::chrono::ceil<milliseconds>(interval * (1 + context_.draw()) / 2));
+  if (!is_a_disk_full(context_))
+    reserve_used_ = 0;
   if (!pass_ && is_allowed())
     idle_.look(settings_->lag_max);
   if (!is_allowed())

@@ -8,6 +8,14 @@
 
 namespace waybill {
 
+namespace {
+
+message_offset decided_before(const groups_state& groups, message_offset end) {
+  return std::min(end, groups.transactions().undecided_offsets().first_inside({}).value_or(end));
+}
+
+} // namespace
+
 struct group_desk::purging {
   bool only_look = false;
   bool is_for_all = false; ///< it names no group
@@ -75,14 +83,15 @@ void group_desk::purge_next(const purging_ptr& work) {
 /// A later group must not get what the groups have passed over, or filtered, before the purge.
 void group_desk::purge_backlog(const purging_ptr& work) {
   const auto& groups = context_.groups();
-  const auto end = work->result.before;
+  const bool has_groups = groups.group_count() > 0;
+  const auto end = has_groups ? work->result.before : decided_before(groups, work->result.before);
   const auto unclaimed = work->is_for_all ? groups.unclaimed_below(end) : 0;
   if (unclaimed > 0)
     work->result.groups.push_back({.group = {}, .messages = unclaimed});
-  const bool concerns_history = (work->terms.until == wall_time{} || groups.group_count() == 0) &&
-                                groups.history_start() < end;
+  const bool has_more = (!has_groups && groups.unread_below(end) > 0) ||
+                        (work->terms.until == wall_time{} && groups.history_start() < end);
   if (work->only_look || !work->is_for_all ||
-      (unclaimed == 0 && !concerns_history &&
+      (unclaimed == 0 && !has_more &&
        groups.trash().seekable().first_inside({}).value_or(end) >= end))
     return work->answer(work->result);
   if (const auto loaded = context_.lead().rollbacks().load_before(end); !loaded)
@@ -106,10 +115,7 @@ void group_desk::purge_unclaimed(const purging_ptr& work) {
       work->groups = context_.groups().group_names();
       purge_next(work);
     });
-  auto end = work->result.before;
-  if (const auto& undecided = context_.groups().transactions().undecided_offsets();
-      !undecided.empty())
-    end = std::min(end, undecided.first());
+  const auto end = decided_before(context_.groups(), work->result.before);
   purged_group nobody;
   nobody.messages = context_.groups().unread_below(end);
   nobody.in_hand = context_.groups().unread_below(work->result.before) - nobody.messages;
@@ -117,12 +123,9 @@ void group_desk::purge_unclaimed(const purging_ptr& work) {
   if (work->only_look)
     return work->answer(work->result);
   // That record would end the history too, and no restore could undo that.
-  const bool spares_history =
-      work->terms.until != wall_time{} && !context_.groups().history_only().empty();
-  if (nobody.in_hand == 0 && (nobody.messages == 0 || spares_history))
+  if (nobody.messages == 0 ||
+      (work->terms.until != wall_time{} && !context_.groups().history_only().empty()))
     return purge_backlog(work);
-  if (nobody.messages == 0)
-    return work->answer(work->result);
   if (const auto loaded = context_.lead().rollbacks().load_before(end); !loaded)
     return work->answer(loaded.error());
   context_.append(entry_kind::retention, context_.dropping(end, work->terms),

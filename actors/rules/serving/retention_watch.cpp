@@ -117,10 +117,15 @@ void retention_watch::add_history(std::optional<retention_record>& change) const
   const auto& groups = context_.groups();
   const auto from = groups.history().from();
   const auto now = context_.time().wall;
+  // A node may hear of the cluster's version later than the leader that has begun the history.
+  const bool is_in_doubt = settings().is_in_doubt || !context_.has_version_0_4();
   std::optional<message_offset> wanted;
-  if (history_ > milliseconds{0} || (from && settings().is_in_doubt))
-    wanted = std::min(from.value_or(message_offset{}), first_unread(groups));
-  if (wanted && from && !settings().is_in_doubt)
+  if (history_ > milliseconds{0} || (from && is_in_doubt))
+    wanted = from.value_or(message_offset{});
+  if (wanted && first_unread(groups) < *wanted) // without a group, that may be a rolled-back one
+    if (const auto owed = unsettled_without_groups(groups); !owed.empty())
+      wanted = std::min(*wanted, owed.front().first);
+  if (wanted && from && !is_in_doubt)
     wanted = std::max(*wanted, std::min(context_.lead().state().keeper().older_than(history_, now),
                                         groups.settled_at(now - context_.trash_keep())));
   if (wanted == from)
