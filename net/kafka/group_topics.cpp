@@ -40,6 +40,17 @@ frontend::task<offset_results> ensure_everywhere(frontend::loop& on, std::string
   co_return results;
 }
 
+/// A group that has a position in some partition gets one in the others.
+frontend::task<> record_starts(frontend::loop& on, std::string topic, std::string group) {
+  const offset_request request{offset_request::kind::read, group};
+  const auto results = co_await ask_unless_queue(on, topic, request);
+  const auto holder = std::ranges::find_if(results, has_offset);
+  if (holder == results.end() || std::ranges::all_of(results, has_offset))
+    co_return;
+  const auto number = static_cast<std::uint32_t>(holder - results.begin());
+  co_await ensure_everywhere(on, std::move(topic), std::move(group), number);
+}
+
 } // namespace
 
 frontend::task<error> group_host::attach(group_ptr group, group_call& call) {
@@ -63,8 +74,11 @@ frontend::task<error> group_host::attach(group_ptr group, group_call& call) {
         break;
       }
       const auto& topic = group->topics[name];
+      // Members of an earlier generation may have read without committing in every partition.
+      const auto what =
+          topic.generation > 0 ? offset_request::kind::ensure : offset_request::kind::attach;
       if (!topic.is_running && topic.generation < generation)
-        home_.spawn(update_topic(group, name, offset_request::kind::attach));
+        home_.spawn(update_topic(group, name, what));
       must_wait |= topic.is_running;
       if (!topic.is_running && topic.refusal) {
         refusal = group_error_of(topic.refusal->code);
@@ -126,6 +140,10 @@ frontend::task<> group_host::update_topic(group_ptr group, std::string topic,
   progress = {.generation = group->rules->state().generation, .is_running = true, .is_done = true};
   ++jobs_;
   ++group->running;
+  if (what == kind::ensure) {
+    co_await record_starts(home_, topic, group_name_of(group->id));
+    what = kind::attach;
+  }
   offset_request request{what == kind::attach ? what : kind::read, group_name_of(group->id)};
   auto results = co_await ask_unless_queue(home_, topic, request);
   const auto is_unused = [this](const result<offset_result>& each) {
