@@ -357,7 +357,7 @@ def only_looking(s: Served) -> None:
 
 def gaps(s: Served) -> None:
     link = "/v1/topics/logs/messages"
-    s.waybill.call("topic", "create", "logs")
+    s.waybill.call("topic", "create", "logs", "--history", "0")
     for _ in range(2):  # one group commit could put the first and the last message into one generation
         s.waybill.call("publish", "logs", lines=[200 * "x"] * 2000)
     s.waybill.call("consume", "logs", "--group", "g", "--max", "3999")

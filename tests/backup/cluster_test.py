@@ -42,7 +42,7 @@ def a_replaced_leader_proves_nothing(cluster: Cluster, work: Path) -> None:
         until("the earlier time counts", lambda: verify(cluster, archive)[0] == 0)
         say("topics that are unfinished by turns do not hold a backup back")
     for topic in ("early", "late"):
-        cluster.call("topic", "delete", topic, "--yes")
+        cluster.call("topic", "delete", topic, "--yes", "--permanent")
 
 
 def main() -> None:

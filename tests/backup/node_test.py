@@ -156,7 +156,7 @@ def a_full_disk_leaves_whole_files(s: Scene) -> None:
 
 
 def a_gap_is_listed(s: Scene) -> None:
-    s.cli.call("topic", "create", "jobs")
+    s.cli.call("topic", "create", "jobs", "--history", "0")
     s.cli.call("group", "set", "jobs", "workers")
     s.back_up(s.archive)
     settled = publish(s.cli, "jobs", 2_000, s.work / "settled", size=1_000)

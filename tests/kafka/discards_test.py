@@ -57,7 +57,8 @@ def so_does_one_that_was_reset_to_the_end(node: Node) -> None:
     must("the next group gets the backlog", consumed(node, "reset", "billing", len(BACKLOG)) == BACKLOG)
 
 
-def so_does_one_beside_a_reader_that_commits_nothing(node: Node) -> None:
+def beside_another_reader_the_backlog_becomes_history(node: Node) -> None:
+    """Nobody can tell whose fetch it was, so the commit is an ack."""
     with_backlog(node, "peeked")
     with contextlib.closing(brokers.consumer(node.kafka, "watcher", {"auto.offset.reset": "latest"})) as watcher:
         watcher.subscribe(["peeked"])
@@ -68,7 +69,9 @@ def so_does_one_beside_a_reader_that_commits_nothing(node: Node) -> None:
         [seen] = until("the watcher gets a new record", publish_and_poll)
         must("somebody looks at it", len(brokers.read_partition(node.kafka, "peeked")) > len(BACKLOG))
         until("it commits", lambda: brokers.try_commit(watcher, "peeked", [0], seen.offset() + 1))
-    must("the next group gets the backlog", consumed(node, "peeked", "billing", len(BACKLOG)) == BACKLOG)
+    node.waybill.call("group", "set", "peeked", "billing")
+    node.waybill.call("group", "seek", "peeked", "billing", "earliest")
+    must("a seek gets the backlog", consumed(node, "peeked", "billing", len(BACKLOG)) == BACKLOG)
 
 
 def a_commit_beyond_what_was_fetched_can_be_undone(node: Node) -> None:
@@ -89,9 +92,8 @@ def so_can_one_after_a_restart(node: Node) -> None:
     node.stop()
     node.start()
     commit(node, "restarted", "billing", len(BACKLOG))
-    [item] = node.waybill.objects("trash", "list", "restarted")
-    must("the new leader cannot vouch for them", (item["cause"], item["messages"]) == ("unverified-commit", 30), item)
-    node.waybill.call("trash", "restore", "restarted")
+    must("the new leader takes it for an ack", not node.waybill.objects("trash", "list", "restarted"))
+    commit(node, "restarted", "billing", 0)
     must("the group gets them", brokers.take_and_commit(node.kafka, "billing", "restarted") == (0, BACKLOG[0]))
 
 
@@ -151,16 +153,16 @@ def settled_delayed_messages_leave_room_for_others(node: Node) -> None:
 
 
 def an_idle_group_outlasts_a_restart_of_its_member(node: Node) -> None:
-    node.waybill.call("topic", "create", "idle")
+    node.waybill.call("topic", "create", "idle", "--history", "0")
     with contextlib.closing(brokers.consumer(node.kafka, "restarting")) as member:
         member.subscribe(["idle"])
         until("the member has its partition", lambda: member.consume(1, 0.1) == [] and member.assignment())
     until("the partition knows that the member has left",
-          lambda: "10m" in node.waybill.call("group", "describe", "idle", "restarting"))
+          lambda: "7d" in node.waybill.call("group", "describe", "idle", "restarting"))
     node.waybill.call("publish", "idle", lines=BACKLOG)
     must("another group reads everything", consumed(node, "idle", "other", len(BACKLOG)) == BACKLOG)
     must("the group has missed nothing", brokers.take_and_commit(node.kafka, "restarting", "idle") == (0, BACKLOG[0]))
-    must("it expires no more", "10m" not in node.waybill.call("group", "describe", "idle", "restarting"))
+    must("it expires no more", "7d" not in node.waybill.call("group", "describe", "idle", "restarting"))
 
 
 def acknowledged_messages_do_not_return_through_kafka(node: Node) -> None:
@@ -177,7 +179,7 @@ def acknowledged_messages_do_not_return_through_kafka(node: Node) -> None:
 def main() -> None:
     with brokers.kafka_node(parse_bin(__doc__), "--delivery.timed-max=40", "--kafka.rebalance-delay=0ms") as node:
         brokers.run_cases(node, a_consumer_that_starts_at_the_end_leaves_the_backlog,
-                          so_does_one_that_was_reset_to_the_end, so_does_one_beside_a_reader_that_commits_nothing,
+                          so_does_one_that_was_reset_to_the_end, beside_another_reader_the_backlog_becomes_history,
                           a_commit_beyond_what_was_fetched_can_be_undone, so_can_one_after_a_restart,
                           deleted_records_come_back_for_stopped_groups,
                           purged_records_are_not_fetched, keeping_covers_unread_records, so_does_keeping_for_longer,

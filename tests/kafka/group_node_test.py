@@ -162,6 +162,7 @@ def one_commit_keeps_the_group_in_all_partitions(node: Node) -> None:
         must("it commits", try_commit(member.client, "orders", [0], 1))
     until("it leaves the topic without a commit", lambda: "sparse" not in native_groups(node, "shared"))
     must("it stays in the other", len(native_groups(node, "orders")["sparse"]) == 2)
+    until("with a position in each partition", lambda: committed(node.kafka, "sparse", "orders", 2)[1] != OFFSET_INVALID)
 
 
 def a_native_group_is_taken_over_and_handed_back(node: Node) -> None:

@@ -47,7 +47,7 @@ def files_are_read_as_people_save_them(cluster: Cluster, lines: list[str]) -> No
 
 
 def a_deleted_record_is_dropped(node: Node) -> None:
-    node.waybill.call("topic", "create", "brief")
+    node.waybill.call("topic", "create", "brief", "--history", "0")
     first = line_of(produce(node.kafka, "brief", ["first"])[0])
 
     def is_dropped() -> bool:

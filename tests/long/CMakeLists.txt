@@ -45,6 +45,8 @@ waybill_long_run(simulation_topics HOURS 1 PROGRAMS waybill-simulate-topics
 waybill_long_run(compacted_table HOURS 1 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/compacted_table_test.py --bin ${apps} --updates 10000000 --keys 100000
           --generation-mib 256)
+waybill_long_run(history_flow HOURS 2 PROGRAMS waybilld waybill
+  COMMAND ${tests}/system/history_flow_test.py --bin ${apps} --default-settings --disk-mib 8192 --factor 5)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
 waybill_long_run(model HOURS 4 PROGRAMS waybilld waybill

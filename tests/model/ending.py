@@ -3,16 +3,15 @@ import math
 import time
 
 from clients import Reading, Refused
-from oracle import ACKED, CONFIRMED, DEAD, DELETED, QUEUE, Finding, Group, Topic
+from oracle import ACKED, COMPACTED, CONFIRMED, DEAD, DELETED, QUEUE, Finding, Group, Topic
 from steps.backing_up import restore
 from steps.consuming import protocol_for, read
 from steps.declaring import set_group
 from steps.publishing import LARGE, decide
 from steps.transacting import LEDGER, await_outcomes, end_transaction
-from world import LEASE, MISSING, World
+from world import LEASE, MISSING, SILENCE_MAX, World
 
 TIMERS = 2.5  # seconds after which every short delay, time to live and retention has had its effect
-SILENCE_MAX = 12  # seconds without a delivery, while messages are owed; a dead letter is retried every 5 s
 RESCUE = "rescued"
 
 
@@ -113,7 +112,8 @@ def check_audit(world: World) -> None:
                     + each["filtered"] * group.has_lost_leases
                     for partition in partitions for each in partition["groups"] if each["group"] == name),
                 # Kafka's consumers also read records that are still in the log, but that their group was never owed.
-                len(group.acked & group.debts.keys() & {each.number for each in topic.messages if not each.may_repeat}))
+                len(group.acked & {number for number, debt in group.debts.items() if COMPACTED not in debt.excuses}
+                    & {each.number for each in topic.messages if not each.may_repeat}))
         for what, (counted, known) in counts.items():
             if counted < known:
                 raise Finding("miscounted", f"the audit has {counted} messages of {topic.name} as {what}; clients know {known}")
@@ -122,7 +122,7 @@ def check_audit(world: World) -> None:
 def check_trash(world: World) -> None:
     """Guarantee 5: what was discarded, but not deleted with its group or topic, can be restored."""
     discarded = {debt.message.number: (where, debt.excuses) for where, debt in world.oracle.debts()
-                 if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, DEAD, DELETED}}
+                 if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, COMPACTED, DEAD, DELETED}}
     sources = list(world.oracle.topics.values())
     for stream in [each for each in sources if each.kind == "stream"]:
         # When pika closes, it rejects what it has not shown, which a stream takes for an ack. What expires stays in the stream.
@@ -136,7 +136,8 @@ def check_trash(world: World) -> None:
     rescue = world.oracle.topics[RESCUE] = Topic(RESCUE, groups={"rescuers": Group()})
     for topic in sources:
         try:
-            items = [each["item"] for each in world.native().call("trash", "list", topic.name)]
+            items = [each["item"] for each in world.native().call("trash", "list", topic.name)
+                     if each["messages"] or each["dead_letters"]]
         except Refused:
             items = []
         for item in items:

@@ -7,7 +7,7 @@ PROTOCOLS = ["native", "amqp", "http", "kafka"]
 HABITS = ["hold", "reject", "disconnect", "defaults"]
 # Of messages, groups and topics. `keep` and `retention` are a topic's minimum and maximum retention.
 PROPERTIES = ["delays", "expiry", "priorities", "limits", "filters", "broadcast", "half_messages", "large", "keep", "retention",
-              "group_settings", "transactions", "growth", "compaction"]
+              "group_settings", "transactions", "growth", "compaction", "history"]
 OF_QUEUES = ["queues", "policies", "dead_letter_exchanges", "quorum", "streams", "exclusive"]
 # Of operators. `copy` is `waybill copy`; `takeover` starts from standbys; `zookeeper` empties it or rolls it back.
 OPERATIONS = ["seek", "purge", "delete", "trash", "redrive", "copy", "backup", "takeover"]
@@ -24,11 +24,12 @@ OF_GROUPS = {"seek", "purge", "filters", "group_settings", "redrive", "prioritie
 # RabbitMQ has these too, so a run with no others is compared with it.
 OF_AMQP = {"amqp", "hold", "reject", "disconnect", "expiry", "priorities", "limits", "large", "purge", "delete", *OF_QUEUES}
 
-# A queue has one partition and one type, and a stream has `keep` by itself.
+# A queue has one partition and one type and no history, and a stream has `keep` by itself.
 # An exclusive one normally has no topic for other protocols and commands.
 APART = {
     "growth": set(OF_QUEUES),
     "compaction": set(OF_QUEUES),
+    "history": set(OF_QUEUES),
     "quorum": {"streams", "exclusive"},
     "streams": {"exclusive", "keep"},
     "exclusive": set(ALL) - OF_AMQP - set(FAULTS) - {"backup", "takeover"},

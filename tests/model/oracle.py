@@ -10,10 +10,12 @@ from collections.abc import Iterable, Iterator
 from queue_settings import Policy, Settings, age_in_seconds, effective
 
 QUEUE = "queue"  # the group of an AMQP queue
+KAFKA_GROUP = "reports"
 OVERHEAD = 1024  # bytes that retention may count beside a body
 UNCONFIRMED, CONFIRMED, UNDECIDED, ROLLED_BACK = "unconfirmed", "confirmed", "undecided", "rolled back"
 ACKED, DELETED, EXPIRED, OVERFLOW, RETENTION, FILTER = "acked", "deleted", "expired", "overflow", "retention", "filter"
-DEAD = "dead"
+DEAD, COMPACTED = "dead", "compacted"
+IDLE = 10  # seconds without a commit after which compaction may pass a Kafka group
 LASTING = 60  # seconds; a longer time to live outlasts a run
 UNUSED = "unused"  # beside DELETED, for a queue that has expired
 
@@ -64,6 +66,7 @@ class Group:
     rejected: set[int] = dataclasses.field(default_factory=set)  # dead letters for certain, which no discard touches
     held: dict[int, bool] = dataclasses.field(default_factory=dict)  # and whether the lease certainly lasts
     has_lost_leases: bool = False  # a discard may have settled messages before their acks did
+    hidden: set[int] = dataclasses.field(default_factory=set)  # a purge may have taken these from its seeks
     # Only for a queue:
     left: set[int] = dataclasses.field(default_factory=set)  # what no longer counts against its limit
     expires_at: dict[int, float] = dataclasses.field(default_factory=dict)
@@ -89,14 +92,20 @@ class Topic:
     kind: str = ""  # of a queue: classic, quorum or stream
     arguments: Settings = dataclasses.field(default_factory=dict)
     is_exclusive: bool = False
-    keeps: bool = False
-    has_grown: bool = False
+    keeps: bool = False  # because of one of the next two
+    has_keep: bool = False
+    is_compacted: bool = False
     was_compacted: bool = False
+    passes_idle_from: float = math.inf  # compaction does, for Kafka's groups
+    has_history: bool = True  # unless it is a queue
+    has_grown: bool = False
     retain_age: float = math.inf
     messages: list[Message] = dataclasses.field(default_factory=list)
     groups: dict[str, Group] = dataclasses.field(default_factory=dict)
     unread: Group = dataclasses.field(default_factory=Group)  # what no group has received
     kept: Group = dataclasses.field(default_factory=Group)
+    history: Group = dataclasses.field(default_factory=Group)  # what stays once it is settled; no group is owed it unasked
+    purged_for_all: set[int] = dataclasses.field(default_factory=set)  # perhaps
     ever_dead: set[int] = dataclasses.field(default_factory=set)
     has_outsiders: bool = False  # groups that are owed nothing, since they started at the end
     broadcast: str = ""  # the group of the running instance
@@ -113,6 +122,7 @@ class Topic:
         self.messages.append(message)
         message.partitions = self.partitions
         waiting = [self.unread] * (not self.kind and not self.broadcast) + [self.kept] * self.keeps
+        waiting += [self.history] * (self.has_history and not self.kind)
         for group in [*self.groups.values(), *waiting]:
             group.debts[message.number] = Debt(message, may_be_gone=group is self.groups.get(self.broadcast))
 
@@ -122,7 +132,7 @@ class Topic:
         self.partitions, self.has_grown = partitions, True
 
     def superseded(self) -> set[int]:
-        """What compaction may have removed. It excuses no debt, because it waits for every group."""
+        """What compaction may have removed. It waits for every group, but for Kafka's idle ones."""
         keyed = [each for each in self.messages if each.key and each.state not in (UNDECIDED, ROLLED_BACK) and self.was_compacted]
         return {each.number for each in keyed for other in keyed if other is not each and other.key == each.key
                 and (other.number > each.number or other.may_come_late or other.state == UNCONFIRMED)}
@@ -131,8 +141,20 @@ class Topic:
         """consuming.md, "Where a new group starts". `ever_dead` must be up to date."""
         numbers = {number for group in self.everybody() for number, debt in group.debts.items()
                    if not debt.may_be_gone and all(each.startswith("seek") for each in debt.excuses)}
-        numbers -= self.ever_dead | self.superseded()
+        return self.lasting(numbers)
+
+    def in_history(self) -> list[Message]:
+        """What a seek and Kafka's `earliest` reach, whoever has settled it. `ever_dead` must be up to date."""
+        return self.lasting({number for number, debt in self.history.debts.items() if not debt.excuses})
+
+    def lasting(self, numbers: set[int]) -> list[Message]:
+        numbers = numbers - self.ever_dead - self.superseded()
         return [each for each in self.messages if each.number in numbers and each.expires_at > each.sent_at + LASTING]
+
+    def set_history(self, wanted: bool) -> None:
+        self.has_history = wanted
+        if not wanted:
+            self.history.debts = {}
 
     def create_group(self, name: str) -> None:
         self.groups[name] = Group({each.number: Debt(each) for each in self.for_new_groups()})
@@ -145,18 +167,26 @@ class Topic:
                              if is_last and not debt.excuses and not debt.may_be_gone}
         group.excuse(DELETED)
 
-    def keep(self, wanted: bool) -> None:
+    def keep(self, has_keep: bool, is_compacted: bool) -> None:
         """What the groups have filtered earlier may be in the trash only, so the topic no longer has it."""
+        self.has_keep, self.is_compacted, self.keeps = has_keep, is_compacted, has_keep or is_compacted
         debts = [each for group in [*self.groups.values(), self.kept] for each in group.debts.values()]
         trashed = {each.message.number for each in debts if FILTER in each.excuses} - {
             each.message.number for each in debts if not each.excuses}
-        self.kept.debts = {each.number: Debt(each) for each in self.for_new_groups() if wanted and each.number not in trashed}
-        self.keeps = wanted
+        self.kept.debts = {each.number: Debt(each) for each in self.for_new_groups()
+                           if self.keeps and each.number not in trashed | self.purged_for_all}
 
     def purge(self, name: str) -> None:
         group = self.groups[name]
         group.excuse(f"purge {self.name}/{name}", group.debts.keys() - {each for each, lasts in group.held.items() if lasts})
+        group.hidden = {each.number for each in self.messages}
         self.unread.debts, self.kept.debts = {}, {}
+
+    def purge_all(self) -> None:
+        for name in self.groups:
+            self.purge(name)
+        self.purged_for_all = {each.number for each in self.messages}
+        self.unread.debts, self.kept.debts, self.history.debts = {}, {}, {}
 
     def purged(self, name: str) -> bool:
         return any(f"purge {self.name}/{name}" in debt.excuses for debt in self.groups[name].debts.values())
@@ -180,6 +210,9 @@ class Topic:
     def seek_to_start(self, name: str) -> None:
         group = self.groups[name]
         stored = {each.number for each in self.for_new_groups()} if name != QUEUE else set()
+        for message in [each for each in self.in_history() if each.number not in group.hidden]:
+            group.debts.setdefault(message.number, Debt(message))
+            stored.add(message.number)
         for number, debt in group.debts.items():
             debt.excuses.discard(f"seek {self.name}/{name}")
             if not debt.may_be_gone and name != QUEUE:
@@ -188,6 +221,12 @@ class Topic:
         group.is_jumbled = True
         for message in self.messages:
             message.in_turn = False
+
+    def copy_without_claim(self) -> None:
+        """The copy leaves the backlog, but a new group does not get from the trash what any group has received."""
+        self.has_outsiders = True
+        self.unread.excuse(ACKED, {number for group in self.groups.values() for number, debt in group.debts.items()
+                                   if FILTER in debt.excuses})
 
     def replay(self, from_trash: bool = False) -> None:
         """Messages may come again from now on, and out of turn."""
@@ -298,6 +337,9 @@ class Oracle:
             for topic in self.topics.values():
                 settings = self.settings(topic)
                 self.apply_retention(topic, settings, now)
+                if topic.passes_idle_from <= now and (KAFKA_GROUP in topic.groups or topic.has_outsiders):
+                    for group in topic.groups.get(KAFKA_GROUP, Group()), topic.unread:
+                        group.excuse(COMPACTED)
                 if topic.kind in ("classic", "quorum"):
                     self.apply_arguments(topic, settings, now)
                 for group in topic.groups.values():
@@ -313,11 +355,11 @@ class Oracle:
         for message in stored:
             old |= {message.number} if later >= room else set()
             later -= (message.size + OVERHEAD) * (len(stored) == len(topic.messages))  # dead letters come in any order
-        for group in topic.everybody():
+        for group in [*topic.everybody(), topic.history]:
             group.excuse(RETENTION, old | {number for number, debt in group.debts.items() if debt.message.sent_at + age <= now})
         topic.may_be_missing |= "expires" in settings
         if len(topic.groups) == 1 and topic.used_at + settings.get("expires", math.inf) / 1000 <= now:
-            topic.keeps = False
+            topic.keeps = topic.has_keep = False
             for group in topic.everybody():
                 group.excuse(DELETED)
                 group.excuse(UNUSED)

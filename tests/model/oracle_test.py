@@ -5,7 +5,8 @@ import unittest
 from typing import Any
 
 sys.dont_write_bytecode = True
-from oracle import CONFIRMED, QUEUE, ROLLED_BACK, UNCONFIRMED, UNDECIDED, Finding, Group, Message, Oracle, Topic  # noqa: E402
+from oracle import (CONFIRMED, KAFKA_GROUP, QUEUE, ROLLED_BACK, UNCONFIRMED, UNDECIDED, Finding, Group, Message,  # noqa: E402
+                    Oracle, Topic)
 from queue_settings import Policy, effective  # noqa: E402
 
 
@@ -120,8 +121,75 @@ class Groups(Case):
         for _ in range(2):
             self.publish(topic, 1, tag="blue")
             self.oracle.apply_settings(0)
-            topic.keep(True)
+            topic.keep(True, False)
         self.assertEqual(list(topic.kept.debts), [2])
+
+    def test_a_compacted_topic_keeps_last_values_whatever_its_keep(self) -> None:
+        topic = self.topic()
+        topic.keep(True, True)
+        self.publish(topic, 1, key="a")
+        topic.deliver("a", {1})
+        for is_compacted, left in (True, [1]), (False, []):
+            topic.keep(False, is_compacted)
+            self.assertEqual([each.number for each in topic.for_new_groups()], left)
+
+    def test_compaction_passes_only_an_idle_kafka_group(self) -> None:
+        topic = self.topic("native", KAFKA_GROUP)
+        topic.passes_idle_from = 10
+        self.publish(topic, 1, key="a")
+        self.assertEqual([self.owed(f"orders/{KAFKA_GROUP}", now) for now in (9, 10)], [[1], []])
+        self.assertEqual(self.owed("orders/native", 10), [1])
+
+    def test_a_copy_leaves_the_backlog_to_a_later_group(self) -> None:
+        topic = self.topic()
+        self.publish(topic, 2)
+        topic.copy_without_claim()
+        topic.create_group("later")
+        self.assertEqual(self.owed("orders/later"), [1, 2])
+
+
+class History(Case):
+    def settled(self, topic: Topic) -> Topic:
+        self.publish(topic, 1)
+        for name in topic.groups:
+            topic.deliver(name, {self.sent})
+            topic.settle(name, {self.sent}, "ack", True)
+        return topic
+
+    def replayed(self, topic: Topic, name: str, now: float = 0) -> list[int]:
+        self.oracle.apply_settings(now)
+        topic.seek_to_start(name)
+        return self.owed(f"{topic.name}/{name}", now)
+
+    def test_only_a_seek_reaches_it(self) -> None:
+        topic = self.settled(self.topic("old"))
+        topic.create_group("new")
+        self.assertEqual((self.owed("orders/old"), self.owed("orders/new")), ([], []))
+        self.assertEqual((self.replayed(topic, "new"), self.replayed(topic, "old")), ([1], [1]))
+
+    def test_it_has_only_what_came_since_it_was_last_off(self) -> None:
+        topic = self.settled(self.topic("a"))
+        for wanted in False, True:
+            topic.set_history(wanted)
+            self.settled(topic)
+        self.assertEqual(self.replayed(topic, "a"), [3])
+
+    def test_a_purge_hides_it_from_one_group_or_from_all(self) -> None:
+        topic = self.settled(self.topic("a", "b"))
+        topic.purge("a")
+        self.assertEqual((self.replayed(topic, "a"), self.replayed(topic, "b")), ([], [1]))
+        topic.purge_all()
+        topic.create_group("new")
+        self.assertEqual(self.replayed(topic, "new"), [])
+
+    def test_retention_ends_it(self) -> None:
+        topic = self.settled(self.topic("a"))
+        topic.retain_age = 5
+        self.oracle.apply_settings(5)
+        self.assertEqual(topic.in_history(), [])
+
+    def test_a_queue_has_none(self) -> None:
+        self.assertEqual(self.settled(self.queue("jobs", {})).in_history(), [])
 
 
 class Queues(Case):

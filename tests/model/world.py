@@ -16,6 +16,7 @@ from support.programs import ask_http
 from support.zookeeper import ZOOKEEPER
 
 RECOVERY_TIMEOUT = 60  # seconds in which a cluster without faults must serve again
+SILENCE_MAX = 12  # seconds without a delivery, while messages are owed; a dead letter is retried every 5 s
 MISSING = ("unknown_topic", "unknown_group")  # if that is a loss, the debts show it
 # Short timers, so that a run of seconds sees their effects.
 LEASE = 3  # seconds

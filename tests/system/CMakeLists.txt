@@ -93,6 +93,7 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
   browse amqp_command
   audit_discards
   copy plain_answers
+  history history_flow
   trash_commands deleted_topics trash_causes trash_disk interrupted_deletion
   chains closed_node closed_cluster cluster_init upgrade slow_line
   files filters transactions messaging_cluster messaging_audit messaging_alarms)

@@ -209,7 +209,7 @@ def what_is_gone_is_explained(binaries: pathlib.Path) -> None:
         node.start()
         try:
             cli = programs.CommandLine(binaries, node.port)
-            cli.call("topic", "create", "logs")
+            cli.call("topic", "create", "logs", "--history", "0")
             count = 4_000
             # Two calls, because one group commit could put the first and the last message into one generation.
             for numbers in (range(count // 2), range(count // 2, count)):

@@ -285,7 +285,7 @@ def another_place(cli):
 
 def a_slip(cli):
     """What a group was sent past by mistake comes back, and a time that is still to come is no place."""
-    cli.call("topic", "create", "slips")
+    cli.call("topic", "create", "slips", "--history", "0")
     cli.call("publish", "slips", lines=[f"slip {n}" for n in range(100)])
     cli.call("consume", "slips", "--group", "billing", "--max", "10")
 

@@ -267,7 +267,7 @@ def mistakes_are_named(side: Side) -> None:
 
 def a_delayed_message_needs_a_proof_too(source: Side, target: Side) -> None:
     for side in (source, target):
-        side.cli.call("topic", "create", "reminders")
+        side.cli.call("topic", "create", "reminders", "--history", "0")
     command = ["copy", "reminders", "reminders", "--group", "move", "--to-server", target.address]
     source.cli.call(*command)
 

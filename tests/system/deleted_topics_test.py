@@ -3,6 +3,7 @@
 
 Example: tests/system/deleted_topics_test.py --bin build/release/apps
 """
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -12,7 +13,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 from support import kafka_brokers  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
-from support.cluster import Cluster  # noqa: E402
+from support.cluster import Cluster, a_cluster  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
 from support.zookeeper import ZOOKEEPER  # noqa: E402
 
@@ -85,6 +86,34 @@ def a_silent_leader_is_counted_later(cluster: Cluster) -> None:
     say("a silent leader is counted later")
 
 
+def a_short_disk_deletes_nothing_on_an_outdated_record(cluster: Cluster) -> None:
+    """Node 3 and ZooKeeper's backup have missed the restore."""
+    cluster.call("topic", "create", "orders")
+    cluster.call("group", "set", "orders", "billing")
+    cluster.call("publish", "orders", lines=[f"early {number} " + "x" * 100_000 for number in range(30)])  # worth evicting
+    cluster.call("topic", "delete", "orders", "--yes")
+    until("node 3 knows of the deletion", lambda: cluster.nodes["3"].waybill.objects("trash", "list"))
+    cluster.await_in_sync()
+    cluster.stop("3")
+    cluster.zookeeper.back_up("deleted")
+    until("the topic is restored", lambda: cluster.try_call("trash", "restore", "orders")[0] == 0)
+    cluster.call("publish", "orders", lines=NUMBERS)
+    cluster.kill("1", "2")
+    cluster.replace_zookeeper("deleted")
+    cluster.nodes["3"].command.append(f"--storage.disk-free-min={shutil.disk_usage(cluster.work).free // 20 * 17}")
+    cluster.start("3")
+    time.sleep(3)  # its time alone is the fault under test
+    cluster.start()
+
+    def is_served() -> bool:
+        cluster.try_call("--timeout", "5s", "cluster", "adopt", "--yes")
+        return cluster.try_call("--timeout", "2s", "group", "describe", "orders", "billing")[0] == 0
+    until("the topic is served", is_served)
+    got = cluster.call("consume", "orders", "--group", "billing", "--max", str(30 + len(NUMBERS)), "--idle-exit", "20s")
+    must("it has every message", got.splitlines()[30:] == NUMBERS, got[-200:])
+    say("a short disk deletes nothing on an outdated record")
+
+
 def main() -> None:
     binaries = parse_bin(__doc__).resolve()
     with tempfile.TemporaryDirectory(prefix="waybill-deleted-") as directory:
@@ -92,6 +121,8 @@ def main() -> None:
             an_empty_topic_stays_empty_while_its_deletion_waits(cluster)
             a_silent_leader_is_counted_later(cluster)
             run(cluster)
+    with a_cluster(binaries) as cluster:
+        a_short_disk_deletes_nothing_on_an_outdated_record(cluster)
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ FLAGS = ("--storage.disk-free-min=32MiB", "--storage.write-buffer-bytes=2MiB",
 
 
 class SmallDisk:
-    """A node whose generations and history are far larger than its disk."""
+    """A node whose generations and dead tail are far larger than its disk."""
 
     def __init__(self, binaries: pathlib.Path, work: pathlib.Path) -> None:
         self.data = work / "disk" / "data"
@@ -63,8 +63,8 @@ class SmallDisk:
                    for part in group["partitions"])
 
 
-def make_topic(disk: SmallDisk, name: str, *options: str) -> None:
-    disk.cli.call("topic", "create", name, *options)
+def make_topic(disk: SmallDisk, name: str, *options: str, history: str = "0") -> None:
+    disk.cli.call("topic", "create", name, "--history", history, *options)
     disk.cli.call("group", "set", name, "g", "--attempts", "1")
 
 
@@ -87,11 +87,12 @@ def a_growing_topic_is_announced_early(disk: SmallDisk) -> None:
 
 
 def acknowledged_messages_give_room(disk: SmallDisk) -> None:
-    make_topic(disk, "acked")
-    disk.publish("acked", 15)
-    fill_up(disk)
-    disk.cli.call("consume", "acked", "--group", "g", "-n", "150")
-    disk.await_room()
+    for topic, history in ("acked", "0"), ("remembered", "7d"):
+        make_topic(disk, topic, history=history)
+        disk.publish(topic, 15)
+        fill_up(disk)
+        disk.cli.call("consume", topic, "--group", "g", "-n", "150")
+        disk.await_room()
 
 
 def kept_messages_go_at_their_time(disk: SmallDisk) -> None:

@@ -46,10 +46,11 @@ def partitions_of(cluster: Cluster, topic: str, group: str) -> int:
     return sum(len(each["partitions"]) for each in cluster.objects("group", "list", topic) if each["group"] == group)
 
 
-def create(cluster: Cluster, *topics: str) -> dict[str, dict[str, int]]:
-    """@returns for each topic, the partition of each node"""
+def create(cluster: Cluster, *topics: str, history: str = "0") -> dict[str, dict[str, int]]:
+    """History would hide a loss from Kafka's consumers. @returns for each topic, the partition of each node"""
     for topic in topics:
-        cluster.call("topic", "create", topic, "--partitions", "3", "--replicas", "1", "--allow-single-replica")
+        cluster.call("topic", "create", topic, "--partitions", "3", "--replicas", "1", "--allow-single-replica",
+                     "--history", history)
         cluster.call("group", "set", topic, "other")
     places = {topic: {cluster.leader(topic, each): each for each in range(3)} for topic in topics}
     must("each node has one partition of each topic", all(len(each) == 3 for each in places.values()), places)
@@ -150,19 +151,22 @@ def a_refused_kafka_member_leaves_the_group_native(cluster: Cluster) -> None:
     must("a native consumer reads them all", drain(cluster, "native", "--group", "late") == wanted)
 
 
+def await_release(cluster: Cluster, topic: str) -> None:
+    def is_nothing_kept() -> bool:
+        group = f"probe-{time.monotonic_ns()}"
+        found = drain(cluster, topic, "--group", group)
+        cluster.call("group", "delete", topic, group, "--yes")
+        return not found
+    until("a new group gets no settled message", is_nothing_kept)
+
+
 def a_deleted_group_stays_deleted_and_settled_messages_go(cluster: Cluster) -> None:
     cluster.call("group", "delete", "alone", "late", "--yes")
     cluster.stop("3")
     cluster.start("3")
     publish(cluster, "alone", "last", 0, 1, 2)
     drain(cluster, "alone", "--group", "other")
-
-    def is_nothing_kept() -> bool:
-        group = f"probe-{time.monotonic_ns()}"
-        found = drain(cluster, "alone", "--group", group)
-        cluster.call("group", "delete", "alone", group, "--yes")
-        return not found
-    until("a new group gets no settled message", is_nothing_kept)
+    await_release(cluster, "alone")
     must("no deleted group is back", [each["group"] for each in cluster.objects("group", "list", "alone")] == ["other"])
 
 
@@ -218,7 +222,7 @@ def a_node_without_zookeeper_creates_a_group(cluster: Cluster) -> None:
 
 def a_single_node_waits_for_a_kafka_group(cluster: Cluster) -> None:
     """To the second partition, the group looks like one whose coordinator is late."""
-    cluster.call("topic", "create", "single", "--partitions", "2")
+    cluster.call("topic", "create", "single", "--partitions", "2", "--history", "0")
     cluster.call("group", "set", "single", "other")
     publish(cluster, "single", "before", 0, 1)
     with outsider(cluster.kafka, "late") as client:
@@ -231,22 +235,22 @@ def a_single_node_waits_for_a_kafka_group(cluster: Cluster) -> None:
     must("the second partition has kept its messages", len(read_partition(cluster.kafka, "single", 1)) == COUNT)
 
 
-def a_kafka_group_without_a_commit_is_awaited_until_it_expires(cluster: Cluster) -> None:
+def a_kafka_group_without_a_commit_gets_the_history(cluster: Cluster) -> None:
     """Its coordinator adds no partitions to it."""
-    place = create(cluster, "uncommitted")["uncommitted"]
+    place = create(cluster, "uncommitted", history="7d")["uncommitted"]
     stop(cluster, "3", "uncommitted", place["3"])
     with Member(cluster.kafka, "late", "uncommitted") as member:
         until("the member has the two other partitions", lambda: len(member.partitions()) == 2)
     cluster.start("3")
     wanted = publish(cluster, "uncommitted", "after", place["3"])
     must("the other group gets everything", wanted == drain(cluster, "uncommitted", "--group", "other"))
-    until("the wait outlasts that for other Kafka groups", lambda: "groups-missing" in cluster.nodes["3"].log.read_text())
+    await_release(cluster, "uncommitted")
     with Member(cluster.kafka, "late", "uncommitted") as member:
         until("the next member gets the messages", lambda: len(member.poll().read) == COUNT)
     cluster.call("topic", "delete", "uncommitted", "--yes", "--permanent")
 
 
-def a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full(cluster: Cluster) -> None:
+def a_long_wait_raises_an_alarm_and_outlasts_a_short_disk(cluster: Cluster) -> None:
     place = create(cluster, "waiting")["waiting"]
     cluster.stop("1", "2", "3")
     cluster.start("3")
@@ -262,8 +266,8 @@ def a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full(cluster: Cluste
     until("the alarm names the silent partition", lambda: "keeps settled" in alarm() and "does not respond" in alarm())
     must("the messages are kept", kept() == COUNT)
     cluster.limit_disk("3", SHORT_DISK)
-    until("the alarm says that they are released", lambda: "disk space is short" in alarm())
-    until("and they are", lambda: kept() == 0)
+    time.sleep(2 * GRACE)  # the shortage is the fault under test
+    must("what a group may be owed does not give way", kept() == COUNT and "keeps settled" in alarm(), alarm())
     publish(cluster, "waiting", "there is still room", place["3"], node="3")
     cluster.start()
     until("the alarm ends", lambda: not alarm())
@@ -295,8 +299,8 @@ def main() -> None:
     with work_folder() as work:
         cluster = Cluster(binaries, work, 3, "--node.broadcast-grace=200ms", "--storage.disk-free-min=1GiB")
         cluster.preload_faults()
-        run(cluster, a_kafka_group_without_a_commit_is_awaited_until_it_expires,
-            a_long_wait_raises_an_alarm_and_ends_before_the_disk_is_full)
+        run(cluster, a_kafka_group_without_a_commit_gets_the_history,
+            a_long_wait_raises_an_alarm_and_outlasts_a_short_disk)
 
 
 if __name__ == "__main__":

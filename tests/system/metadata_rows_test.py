@@ -63,7 +63,7 @@ def write_later_state(cluster: Cluster, work: pathlib.Path) -> None:
     cluster.call("topic", "set", "orders", "--retain-age", "0")
     cluster.call("publish", "orders", lines=ORDERS)
     for topic in "deleted", "trashed", "recreated":
-        cluster.call("topic", "delete", topic, "--yes")
+        cluster.call("topic", "delete", topic, "--yes", *["--permanent"] * (topic != "trashed"))
     for topic in "recreated", "later":
         cluster.call("topic", "create", topic)
     cluster.call("amqp", "policy", "delete", "withdrawn", "--yes")

@@ -108,7 +108,7 @@ def a_node_is_emptied(cluster, work):
 
 def what_lacks_its_beginning_moves(cluster):
     """Whose early entries are dropped comes as a checkpoint; nobody publishes anything that would push it along."""
-    cluster.call("topic", "create", "settled", "--replicas", "2", "--min-in-sync", "1")
+    cluster.call("topic", "create", "settled", "--replicas", "2", "--min-in-sync", "1", "--history", "0")
     cluster.call("publish", "settled", lines=[f"{i:01000}" for i in range(12_000)])
     cluster.call("consume", "settled", "--group", "reader", "--max", "11990", "--idle-exit", "5")
     # Not all of it: a part of the journal in which much of another topic lives is kept.

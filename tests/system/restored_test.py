@@ -66,7 +66,7 @@ def what_is_lost_is_found(cli, work, receipts, later):
 
 
 def a_backup_is_put_back(node, cli, work):
-    cli.call("topic", "create", "orders", "--partitions", "1")
+    cli.call("topic", "create", "orders", "--partitions", "1", "--history", "0")
     cli.call("group", "set", "orders", "billing")
     cli.call("publish", "orders", lines=lines_of("before", 5))
     node.stop()

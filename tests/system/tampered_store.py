@@ -48,7 +48,7 @@ def node_on(arguments, directory, *flags):
 def fill(waybill, directory):
     """Two topics: one whose messages all stay, one that is consumed as it fills, so that entries are dropped."""
     for topic in (KEPT, DRAINED):
-        waybill.call("topic", "create", topic, "--partitions", str(PARTITIONS))
+        waybill.call("topic", "create", topic, "--partitions", str(PARTITIONS), "--history", "0")
         waybill.call("group", "set", topic, GROUP)
     for part in range(4):
         drain(waybill, [f"early {part}.{number} " + 500 * "." for number in range(1_500)])

@@ -40,7 +40,7 @@ def bodies(name: str) -> list[str]:
 
 def fill(cluster: Cluster, topic: str, *group_options: str) -> Callable[[], list[str]]:
     """@returns what reads the group `billing`"""
-    cluster.call("topic", "create", topic)
+    cluster.call("topic", "create", topic, "--history", "0")
     cluster.call("group", "set", topic, "audit", "--from", "latest")
     cluster.call("group", "set", topic, "billing", *group_options)
     cluster.call("publish", topic, lines=bodies(topic))
@@ -90,18 +90,14 @@ def over_kafka(cluster: Cluster) -> list[Discard]:
                 return [value for _, value in brokers.values_of(brokers.take(member, COUNT))]
         return read
 
-    causes = ("start-at-end", "unfetched-commit", "unverified-commit", "delete-records")
+    causes = ("start-at-end", "unfetched-commit", "delete-records")
     for topic in causes:
-        cluster.call("topic", "create", topic)
+        cluster.call("topic", "create", topic, "--history", "0")
         if topic != "start-at-end":
             commit(topic, 0)
         brokers.produce(cluster.kafka, topic, bodies(topic))
     commit("start-at-end", COUNT)
     commit("unfetched-commit", COUNT)
-    leader = cluster.leader("unverified-commit")
-    cluster.kill(leader)
-    commit("unverified-commit", COUNT)
-    cluster.start(leader)
     brokers.delete_records(cluster.nodes[cluster.leader("delete-records")].kafka, "delete-records", COUNT)
     return [Discard(topic, topic, reader(topic)) for topic in causes]
 

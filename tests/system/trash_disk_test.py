@@ -20,7 +20,7 @@ from support.checks import must, say, until  # noqa: E402
 
 DISK_MIB, ROUNDS = 256, 50
 FLAGS = ("--storage.disk-free-min=32MiB", "--storage.write-buffer-bytes=2MiB", "--storage.generation-bytes=16MiB",
-         "--partitions.checkpoint-interval=200ms")
+         "--partitions.checkpoint-interval=200ms", "--storage.history-bytes=0")  # a dead tail would fill the disk
 
 
 def megabytes(count: int) -> list[str]:

@@ -2,9 +2,9 @@
 import contextlib
 
 from clients import Refused, amqp
-from oracle import QUEUE, Topic
+from oracle import QUEUE, Finding, Topic
 from steps import GROUP, Choice, Hint, step
-from steps.consuming import consume
+from steps.consuming import CONSUMER_GROUP, consume
 from steps.declaring import create, is_stored, set_group
 from world import MISSING, World
 
@@ -34,6 +34,16 @@ def seek(world: World, topic: Topic, group: str = "billing", to: str = "earliest
     return is_done
 
 
+@step("history", weight=3, after="publish", group=CONSUMER_GROUP)
+def seek_into_history(world: World, topic: Topic, group: str = "billing") -> bool:
+    """All groups first settle what they can, so that only the history has it."""
+    if topic.kind:
+        return False
+    for each in [each for each in topic.groups if each != topic.broadcast] or [group]:
+        consume(world, topic, each, "http")
+    return seek(world, topic, group) and bool(topic.in_history())
+
+
 @step("purge", after="publish", group=GROUP, all_groups=Hint(False, False, native=[True]))
 def purge(world: World, topic: Topic, group: str = "billing", all_groups: bool = False) -> bool:
     groups = list(topic.groups) if all_groups and not topic.is_exclusive else [group]
@@ -47,8 +57,10 @@ def purge(world: World, topic: Topic, group: str = "billing", all_groups: bool =
         return False
     topic.unread.debts, topic.kept.debts = {}, {}
     world.apply_settings()
-    for each in groups:
-        topic.purge(each)
+    if all_groups and not topic.is_exclusive:
+        topic.purge_all()
+    else:
+        topic.purge(group)
     return True
 
 
@@ -80,10 +92,10 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
         if not world.command(*words, refusals=(*MISSING, "not_found", "limit_reached", "rejected")):
             if topic.was_compacted:
                 world.command("topic", "set", topic.name, "--no-compact")  # as `rejected` advises
+                topic.keep(topic.has_keep, False)
             set_group(world, topic, group, "--max-length=none")  # as `limit_reached` advises
             world.command(*words, refusals=(*MISSING, "not_found"))
-        set_group(world, topic, group)  # an empty one does not go to the trash
-        topic.groups[group].ordered = False
+            topic.groups[group].ordered = False
     else:
         topic.delete_group(group)
     return True
@@ -91,7 +103,7 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
 
 @step("delete", after="publish", undo=Choice(False, trash=[True] * 2))
 def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
-    """With `undo` it comes back from the trash instead, unless it was empty."""
+    """With `undo` it comes back from the trash instead, unless it was an empty queue."""
     world.stop_clients(topic)
     if topic.name not in world.oracle.topics:
         return
@@ -105,6 +117,8 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
         world.insist(lambda: newest.extend(each["item"] for each in world.native().call("trash", "list")
                                            if each["topic"] == topic.name and each["item"] not in world.known_trash
                                            and each["item"].startswith("topic-")))
+        if is_done and not newest and not topic.kind and len(world.cluster.nodes) == 1:
+            raise Finding("not in the trash", f"the deleted topic {topic.name}")
         if newest and world.command("trash", "restore", topic.name, "--item", newest[-1], refusals=["not_found"]):
             topic.may_be_missing = False
             world.oracle.disturb()

@@ -3,12 +3,12 @@ import contextlib
 import time
 
 from clients import TIMEOUT, Holder, Reading, Refused, amqp, http_api, kafka_api
-from oracle import ACKED, QUEUE, UNCONFIRMED, UNDECIDED, Group, Topic
+from oracle import ACKED, CONFIRMED, KAFKA_GROUP, QUEUE, UNCONFIRMED, UNDECIDED, Finding, Group, Topic
 from steps import GROUP, NODE, Choice, Hint, step
-from steps.declaring import COPY_GROUP, KAFKA_GROUP, note_group, set_group
+from steps.declaring import COPY_GROUP, note_group, set_group
 from steps.publishing import VIA, publish
 from support.processes import Process
-from world import World
+from world import SILENCE_MAX, World
 
 OUTCOME = Choice("ack", "ack", reject=["reject", "reject", "requeue"], disconnect=["disconnect"] * 2)
 CONSUMER_GROUP = Hint(**{feature: groups for feature, groups in GROUP.by_feature.items() if feature != "copy"})
@@ -110,6 +110,8 @@ def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -
         return False
     reading = Reading(topic.name, f"follower-{next(world.counter)}", count, "ack")
     topic.has_outsiders = True
+    if client != "native" and (world.is_faulty or len(world.cluster.nodes) > 1):
+        topic.unread.excuse(ACKED)  # a new leader cannot know that the first commit skips, and takes it for an ack
 
     def meanwhile() -> None:
         publish(world, topic, "native" if client == "native" else "kafka", count=count, defaults=True)
@@ -127,6 +129,30 @@ def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -
     world.note_deliveries(reading)
     world.note_outcome(reading)
     return bool(reading.deliveries)
+
+
+@step("history", weight=3, after="consume", most=2)
+def replay_with_kafka(world: World, topic: Topic) -> bool:
+    """A new group begins at `earliest`, and must get the history. An undecided message would hold it up."""
+    if topic.kind or world.is_faulty or any(each.state in (UNCONFIRMED, UNDECIDED) for each in topic.messages):
+        return False
+    name = f"historian-{next(world.counter)}"
+    topic.has_outsiders = True
+    received: set[int] = set()
+    silent_since = time.monotonic()
+    while True:
+        reading = Reading(topic.name, name, 1000, "ack")
+        read(world, topic, "kafka", 0, reading)
+        world.note_deliveries(reading)
+        world.note_dead_letters(topic)
+        silent_since = time.monotonic() if reading.numbers() - received else silent_since
+        received |= reading.numbers()
+        if not (missing := {each.number for each in topic.in_history() if each.state == CONFIRMED} - received):
+            break
+        if time.monotonic() > silent_since + SILENCE_MAX:
+            raise Finding("lost", f"the history of {topic.name} lacks the messages {sorted(missing)}")
+    world.meet("kafka", *[topic.name] * bool(received))
+    return bool(received)
 
 
 @step("broadcast", weight=3, most=2)
@@ -155,16 +181,23 @@ def broadcast(world: World, topic: Topic) -> bool:
 MIRROR, MIRROR_GROUP = "mirror", "readers"
 
 
-@step("copy", weight=4, after="publish")
-def copy(world: World, topic: Topic) -> bool:
-    """It may stop, as long as it acknowledges nothing that the target lacks."""
-    if COPY_GROUP not in topic.groups and not set_group(world, topic, COPY_GROUP):
+@step("copy", weight=4, after="publish", own_group=Hint(False, False, True))
+def copy(world: World, topic: Topic, own_group: bool = False) -> bool:
+    """It may stop, as long as it acknowledges nothing that the target lacks. Its own group must claim nothing."""
+    own_group &= not topic.kind
+    if not own_group and COPY_GROUP not in topic.groups and not set_group(world, topic, COPY_GROUP):
         return False
     name = f"{MIRROR}-{topic.name}"
     if name not in world.oracle.topics:
         world.command("topic", "create", name, "--if-not-exists", "--partitions=2", refusals=())
         world.command("group", "set", name, MIRROR_GROUP, refusals=())
         world.oracle.topics[name] = Topic(name, 2, groups={MIRROR_GROUP: Group()})
+    if own_group:
+        with contextlib.suppress(Refused):
+            world.native().run("copy", topic.name, name, timeout=1)
+        world.apply_settings()
+        topic.copy_without_claim()
+        return bool(topic.messages)
     is_complete = False
     with contextlib.suppress(Refused):
         is_complete = world.native().run("copy", topic.name, name, "--group", COPY_GROUP, timeout=1).returncode == 0

@@ -8,13 +8,13 @@ from hypothesis import strategies
 
 from clients import kafka_api
 from clients.amqp import EXCHANGE
-from oracle import QUEUE, Group, Topic
+from oracle import KAFKA_GROUP, QUEUE, Group, Topic
 from queue_settings import Policy, Settings
 from steps import GROUP, Choice, Drawn, Hint, step
 from world import MISSING, World
 
 QUEUES = ["jobs", "jobs.failed"]
-KAFKA_GROUP, COPY_GROUP = "reports", "mirroring"
+COPY_GROUP = "mirroring"
 BYTES = 2_000_000  # two large messages
 
 
@@ -190,8 +190,20 @@ def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
         world.insist(lambda: kafka_api.alter_topic(world.address("kafka"), topic.name, dict([how.split("=")])))
         world.meet("kafka", topic.name)
     world.note_dead_letters(topic)
-    topic.keep(how != "--keep=0")
+    topic.keep(how in ("--keep=1h", "retention.ms=-1"), topic.is_compacted if how.startswith("--") else "compact" in how)
     return topic.keeps
+
+
+@step("history", weight=2, most=3, period=Hint("0", "0", "1h", "default"))
+def set_history(world: World, topic: Topic, period: str = "0") -> bool:
+    if topic.kind or world.doubts_settings():
+        return False
+    if period != "0" and not topic.has_history:
+        world.heal()  # a leader that has not heard of it would let settled messages go
+    if not world.command("topic", "set", topic.name, f"--history={period}"):
+        return False
+    topic.set_history(period != "0")
+    return True
 
 
 @step("retention", weight=4, age=Choice(1, 1, 0, 0, 3600))
@@ -207,6 +219,7 @@ def set_retention(world: World, topic: Topic, age: int = 1) -> bool:
     world.apply_settings()
     topic.retain_age = age or math.inf
     if age:
-        topic.keep(False)
+        world.note_dead_letters(topic)
+        topic.keep(False, topic.is_compacted)
     world.has_timers = True
     return age > 0

@@ -1,7 +1,7 @@
 """Steps that add partitions to a topic, and compact it."""
 import time
 
-from oracle import Topic
+from oracle import IDLE, Topic
 from steps import Choice, Hint, step
 from steps.consuming import consume
 from steps.publishing import publish
@@ -29,10 +29,14 @@ def compact(world: World, topic: Topic, wanted: bool = True, catches_up: bool = 
     if topic.kind or world.doubts_settings():
         return False
     topic.was_compacted = True
-    if not world.command("topic", "set", topic.name, *(["--compact", *EAGER] if wanted else ["--no-compact"])) or not wanted:
+    if wanted:
+        topic.passes_idle_from = min(topic.passes_idle_from, time.time() + IDLE)
+    if not world.command("topic", "set", topic.name, *(["--compact", *EAGER] if wanted else ["--no-compact"])):
         return False
     world.note_dead_letters(topic)
-    topic.keep(True)
+    topic.keep(topic.has_keep, wanted)
+    if not wanted:
+        return False
     publish(world, topic, count=3, key="a")
     for group in [each for each in topic.groups if catches_up and each != topic.broadcast]:
         consume(world, topic, group, "http")
