@@ -220,6 +220,9 @@ interface Session {
   # As `setGroup`, for a policy with `filter` or a later field. A new group has them from its
   # start. `keepFilter`: as in `subscribeWith`, an existing group with another filter is `badArgument`.
   # `onlyIfDefault`: a group whose policy somebody has set stays as it is.
+  setGroupSettings @80 (topic :Text, group :Text, policy :Policy, keepFilter :Bool, onlyIfDefault :Bool)
+      -> (outcome :Done);
+  # As `configureGroup`, for a policy with fields after `kind`, which release 0.3.0 would ignore.
   deleteGroup @8 (topic :Text, group :Text) -> (outcome :Done);
 
   listDeadLetters @9 (topic :Text, group :Text, partition :UInt32, from :UInt64, most :UInt32,
@@ -725,6 +728,7 @@ struct SubscribeOutcome {
       topicId @4 :UInt64;
       created @5 :List(UInt32);   # of `subscribeWith`: the partitions in which it has created the group
       streamTarget @6 :UInt64;    # `subscription` in a StreamFrame
+      history @7 :UInt64;         # where this call has created the group: earlier messages that a seek would bring
     }
     error @3 :Error;
   }
@@ -1039,6 +1043,15 @@ struct PartitionInfo {
                                   # when, and what to do
   transactions @15 :TransactionTotals;
   compaction @16 :CompactionInfo;
+  history @17 :HistoryInfo;
+}
+
+struct HistoryInfo {
+  # Settled messages that only a seek or a Kafka fetch brings.
+  messages @0 :UInt64;
+  bytes @1 :UInt64;
+  since @2 :Int64;                # about when the oldest was published; 0: there is none
+  cut @3 :Bool;                   # it would reach further if the disks had more space
 }
 
 struct TopicsOutcome {
@@ -1074,6 +1087,7 @@ struct Policy {
   singleActive @14 :Int8 = -1;    # 1: only one consumer at a time gets messages
   failForMs @15 :Int64 = -1;      # after `attemptsMax`, a message is retried each second until it has failed so long
   kind @16 :Int8 = -1;            # 0: consumers settle leases; 1: they commit offsets, over Kafka's protocol
+  claimsNothing @17 :Int8 = -1;   # 1: what it settles stays for a later group. Set it with `setGroupSettings`
 }
 
 struct GroupInfo {

@@ -3,6 +3,7 @@
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "actors/partition/actor_hosts.hpp"
+#include "actors/rules/cluster_version.hpp"
 #include "actors/session/filter_checks.hpp"
 #include "actors/tie_members.hpp"
 
@@ -46,7 +47,7 @@ void at_every_leader(
 template <class To, class From>
 To settings_of(const From& from) {
   // Fails to compile when `policy_change` gets a member: add it below.
-  using all_members [[maybe_unused]] = decltype(tie_members<16>(std::declval<policy_change&>()));
+  using all_members [[maybe_unused]] = decltype(tie_members<17>(std::declval<policy_change&>()));
   return {.lease = from.lease,
           .delay = from.delay,
           .delay_max = from.delay_max,
@@ -62,7 +63,8 @@ To settings_of(const From& from) {
           .priorities = from.priorities,
           .single_active = from.single_active,
           .fail_for = from.fail_for,
-          .kind = from.kind};
+          .kind = from.kind,
+          .claims_nothing = from.claims_nothing};
 }
 
 std::optional<failure> bad_update(const policy_update& change) {
@@ -89,6 +91,9 @@ void serve(const model::configure_group_request& request, const plain_reply& rep
   update.only_if_default = request.only_if_default;
   if (const auto why = bad_update(update))
     return reply.refuse(*why);
+  // A leader of release 0.3.0 would not see it.
+  if (update.claims_nothing == true && !reply.node().has_version(cluster_version_0_4))
+    return reply.refuse(needs_version(cluster_version_0_4, "a group that claims nothing"));
   at_every_leader(
       request.topic, reply,
       [group = request.group, update, reply](const partition_leader_actor& leader,
@@ -97,6 +102,21 @@ void serve(const model::configure_group_request& request, const plain_reply& rep
         routed.routed_by = count;
         when_answered<void>(reply.request(leader, atom::group_v, group, routed), std::move(then));
       });
+}
+
+/// A consumer may make its own group claim nothing, as `waybill copy` does: that deletes nothing.
+call_terms terms(const model::set_group_settings_request& request, const admin_caller& caller) {
+  const auto& plain = request.plain;
+  auto made = setting_group(plain, caller);
+  policy_change passive{};
+  passive.claims_nothing = true;
+  if (plain.policy == passive && !caller.may({need::kind::manage, plain.topic}))
+    made.needs = {{need::kind::consume, plain.topic, plain.group}};
+  return made;
+}
+
+void serve(const model::set_group_settings_request& request, const plain_reply& reply) {
+  serve(request.plain, reply);
 }
 
 /// `setGroup` has only the settings of release 0.1.0.
@@ -314,6 +334,7 @@ std::span<const call_row> group_rows() {
       row<model::group_offset_request, terms, serve>,
       row<model::set_group_request, setting_group, serve>,
       row<model::configure_group_request, setting_group, serve>,
+      row<model::set_group_settings_request, terms, serve>,
       row<model::list_groups_request, terms, serve>,
       row<model::explain_group_request, terms, serve>,
       row<model::count_group_request, node_only, serve>,

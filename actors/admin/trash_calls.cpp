@@ -201,19 +201,23 @@ void restore_in_place(const model::restore_item_request& request, const trash_en
                                 .item = item.id,
                                 .is_dry_run = request.how.dry_run,
                                 .user = reply.caller().name};
-  reply.await<trash_result>(reply.request(leader, atom::trash_v, restoring),
-                            [&request, item, reply](const trash_result& step) {
-                              // The leader reports only their sum, so the split is exact only if
-                              // one step does it all.
-                              const bool are_appended = item.cause == discard_cause::time_to_live ||
-                                                        item.cause == discard_cause::length_limit ||
-                                                        item.cause == discard_cause::rejected;
-                              const auto dead_letters =
-                                  are_appended ? 0 : std::min(item.dead_letters, step.restored);
-                              reply.send({{request.topic, step.restored - dead_letters,
-                                           dead_letters, !item.is_exact, step.is_for_all_groups},
-                                          !request.how.dry_run && step.remaining > 0});
-                            });
+  reply.await<trash_result>(
+      reply.request(leader, atom::trash_v, restoring),
+      [&request, item, reply](const trash_result& step) {
+        // The leader reports only their sum, so the split is exact only if one step does it all.
+        const bool are_appended = item.cause == discard_cause::time_to_live ||
+                                  item.cause == discard_cause::length_limit ||
+                                  item.cause == discard_cause::rejected;
+        const auto dead_letters = are_appended ? 0 : std::min(item.dead_letters, step.restored);
+        restored_item back{request.topic, step.restored - dead_letters, dead_letters,
+                           !item.is_exact, step.is_for_all_groups};
+        if (step.missing > 0)
+          back.missing.push_back("Group " + item.group + " cannot get " +
+                                 std::to_string(step.missing) + " of the messages that partition " +
+                                 std::to_string(request.partition) +
+                                 " took after the group's removal: the topic no longer has them.");
+        reply.send({std::move(back), !request.how.dry_run && step.remaining > 0});
+      });
 }
 
 void restore_elsewhere(const model::restore_item_request& request, const trash_entry& item,

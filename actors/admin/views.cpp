@@ -64,7 +64,9 @@ partition_info to_model(const partition_view& from) {
                            .rolled_back = from.transactions.rolled_back,
                            .expired = from.transactions.expired},
           .compaction = {from.compaction.horizon, from.compaction.carried, from.compaction.bytes,
-                         from.compaction.removed, from.compaction.waits_for}};
+                         from.compaction.removed, from.compaction.waits_for},
+          .history = {from.history.messages, from.history.bytes, from.history.since,
+                      from.history.is_cut}};
 }
 
 topic_info to_model(const topic_details& from) {

@@ -143,12 +143,11 @@ void disk_monitor::watch_backlogs() {
   const auto unread = node_.backlogs->read();
   const auto room = free_bytes_ - std::min(free_bytes_, watch_.minimum());
   if (!growing_.is_raised() && unread.bytes > room / 4)
-    growing_.raise("topic " + unread.largest_topic + " has " +
-                   std::to_string(unread.largest_bytes >> 20U) +
-                   " MiB of unread messages on this node, which no setting deletes, and " +
-                   std::to_string(room >> 20U) +
-                   " MiB of disk space are left: see `waybill topic set " + unread.largest_topic +
-                   " --keep AGE --retain-age AGE`, and kafka.retain-age for new topics");
+    growing_.raise(
+        "topic " + unread.largest_topic + " has " + std::to_string(unread.largest_bytes >> 20U) +
+        " MiB of unread messages on this node, which no setting deletes, and " +
+        std::to_string(room >> 20U) + " MiB of disk space are left: see `waybill topic set " +
+        unread.largest_topic + " --retain-age AGE`, and kafka.retain-age for new topics");
   else if (growing_.is_raised() && unread.bytes <= room / 8)
     growing_.take_back("unread messages take little of the disk again");
 }

@@ -55,6 +55,7 @@ struct consumer_partitions {
   std::uint32_t takes_from = 0;     ///< partitions that takes have asked
   std::set<std::uint32_t> created;  ///< where it has created the group, if the client is to be told
   milliseconds opening_since{};
+  std::uint64_t history_left = 0;           ///< the sum of `join_result::history`
   std::optional<milliseconds> group_age;    ///< the lowest that a leader has reported
   std::optional<broadcast_start> broadcast; ///< none: it is no broadcast
 

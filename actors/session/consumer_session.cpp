@@ -99,6 +99,7 @@ struct consumer_session_state : consumer_partitions {
     const auto receiver = caf::actor_cast<receiver_actor>(self);
     const auto on_joined = [this, number, leader](const join_result& told) {
       group_age = std::min(group_age.value_or(told.age), told.age);
+      history_left += told.history;
       const bool is_reported = told.created && what().settings.any();
       if (is_reported && opening)
         created.insert(number);
@@ -111,12 +112,8 @@ struct consumer_session_state : consumer_partitions {
       if (places[number].leader == leader)
         not_joined(number, to_failure(error));
     };
-    if (what().settings.any() || places.size() > 1)
-      self->request(leader, patience(), atom::subscribe_v, receiver, request)
-          .then(on_joined, on_error);
-    else
-      self->request(leader, patience(), atom::join_v, receiver, request)
-          .then([on_joined](milliseconds group_lease) { on_joined({group_lease}); }, on_error);
+    self->request(leader, patience(), atom::subscribe_v, receiver, request)
+        .then(on_joined, on_error);
   }
 
   void create_where_missing() {
@@ -174,7 +171,8 @@ struct consumer_session_state : consumer_partitions {
                       subscription_info{lease,
                                         static_cast<std::uint32_t>(places.size()),
                                         topic,
-                                        {created.begin(), created.end()}});
+                                        {created.begin(), created.end()},
+                                        history_left});
     for (auto& early : waiting)
       args.port->deliver(what().subscription, std::move(early));
     waiting.clear();

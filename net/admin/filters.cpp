@@ -223,7 +223,8 @@ std::string trial_text(const filter_trial& trial) {
                            printable(trial.first_invalid, 300));
   if (trial.unwanted > 0)
     text += " No group would get " + grouped(trial.unwanted) +
-            " of them: the topic deletes such messages, unless it has --keep.";
+            " of them: the topic keeps such messages only in its trash and history, unless it has "
+            "--keep.";
   return why.empty() ? text : text + " " + sentence("Not all were tried: " + why);
 }
 

@@ -66,7 +66,10 @@ argument_list queue_arguments(policy_change& r) {
                    "Who may consume: offsets (Kafka's clients, which set this themselves) or "
                    "leases (all others)"}
               .parsed_by(choice_parser(r.kind, group_kind_names), "leases or offsets")
-              .as_option("--kind", "KIND")};
+              .as_option("--kind", "KIND"),
+          {"claims_nothing", flag,
+           "Keep what this group settles for a later group, as if it had not read",
+           &r.claims_nothing}};
 }
 
 argument replicas_argument(std::uint32_t& replicas, std::string_view description) {
@@ -185,8 +188,8 @@ argument_list purge_arguments(purge_wish& r) {
 
 argument from_argument(std::string& from) {
   return argument{"from", value_type::text,
-                  "Where a new group starts: earliest, latest, a time, or a duration ago "
-                  "(earliest)",
+                  "Where a new group starts: earliest, oldest (with the topic's history), latest, "
+                  "a time, or a duration ago (earliest)",
                   &from}
       .not_empty()
       .as_option("--from", "POSITION");

@@ -4,6 +4,7 @@
 #include "net/admin/duration.hpp"
 #include "net/admin/groups.hpp"
 #include "net/admin/text.hpp"
+#include "net/admin/topics.hpp"
 #include "net/admin/transactions.hpp"
 #include "net/admin/when.hpp"
 #include "storage/model/compaction.hpp"
@@ -62,7 +63,8 @@ WAYBILL_TABLE(
         WAYBILL_JSON(time, "time").or_null(),
         WAYBILL_JSON(partitions, "partitions"),
         WAYBILL_JSON(settled_by_all, "settled_by_all",
-                     "Messages that are not redelivered, because all groups had settled them")
+                     "Messages that are not redelivered: all groups had settled them, and neither "
+                     "history nor keep has them")
             .or_absent(),
         WAYBILL_JSON(undecided, "undecided",
                      "At most this many of the skipped messages are undecided transactions"),
@@ -84,8 +86,8 @@ void check_offset(const topic_info& topic, const std::string& typed) {
 
 seek_to place_in_log(const std::string& text) {
   using kind = seek_to::kind;
-  if (text == "earliest" || text == "latest")
-    return {text == "earliest" ? kind::earliest : kind::latest, {}, {}};
+  if (text == "earliest" || text == "oldest" || text == "latest")
+    return {text == "latest" ? kind::latest : kind::earliest, {}, {}};
   if (!text.empty() && text.find_first_not_of("0123456789") == std::string::npos &&
       text.size() < 20)
     return {kind::offset, message_offset{std::stoull(text)}, {}};
@@ -143,10 +145,12 @@ seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& gr
 std::string way_back_text(admin_api& depot, const seek_wish& s, const seek_effects& all) {
   if (all.skipped == 0)
     return {};
-  const auto retention = depot.describe_topic(s.topic).retention;
+  const auto topic = depot.describe_topic(s.topic);
+  const auto& retention = topic.retention;
   const auto undecided = all.undecided == 0 ? "" : " " + skipped_undecided_text(all.undecided);
   if (all.back_until == wall_time{})
-    return (retention.keep.value_or(milliseconds{0}) > milliseconds{0}
+    return (!s.for_good && std::max(retention.keep.value_or(milliseconds{0}), topic.history) >
+                               milliseconds{0}
                 ? "Seeking back restores them as long as the topic keeps them."
                 : "Seeking back does not restore them.") +
            undecided;
@@ -186,7 +190,8 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
   const auto settled =
       counted(count, "message") + (count == 1 ? " was" : " were") + " settled by every group";
   if (topic.history > keep)
-    return settled + ", and the topic's history does not reach that far.";
+    return settled + ", and the topic's history does not reach that far" +
+           (history_of_topic(topic).is_cut ? ": a lack of space has shortened it." : ".");
   return settled + (keep > milliseconds{0}
                         ? " and not kept: --keep is " + to_string(keep) +
                               ", and applies only to messages published since it was set."
@@ -216,8 +221,13 @@ std::string make_group(admin_api& depot, const seek_wish& s, const policy_change
   try {
     const auto all = seek_all(depot, s, find_group(depot, s.topic, s.group), target);
     const auto back = way_back_text(depot, s, all);
+    const auto replayed = all.reopened == 0 ? ""
+                                            : " It gets " + counted(all.reopened, "message") +
+                                                  " that other groups have settled.";
+    if (target.where == seek_to::kind::earliest)
+      return " is new, and starts at the oldest message that is stored." + replayed;
     return " is new, and starts at " + place + ": " + counted(all.skipped, "older message") +
-           " skipped." + (back.empty() ? "" : " " + back);
+           " skipped." + replayed + (back.empty() ? "" : " " + back);
   } catch (const client_error& e) {
     throw client_error{{e.code(),
                         "Group " + s.group + " was created, but does not start at " + place +

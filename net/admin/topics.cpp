@@ -86,6 +86,18 @@ milliseconds longest_wait(const topic_info& topic) {
   return longest;
 }
 
+history_info history_of_topic(const topic_info& topic) {
+  history_info all;
+  for (const auto& p : topic.partitions) {
+    if (p.history.messages > 0 && (all.messages == 0 || p.history.since < all.since))
+      all.since = p.history.since;
+    all.messages += p.history.messages;
+    all.bytes += p.history.bytes;
+    all.is_cut = all.is_cut || p.history.is_cut;
+  }
+  return all;
+}
+
 bool takes_early(const topic_info& topic) {
   const auto age = topic.retention.age.value_or(milliseconds{0});
   return age > milliseconds{0} && longest_wait(topic) >= age;

@@ -64,4 +64,7 @@ struct topic_change {
 [[nodiscard]] partition_info find_partition(admin_api& depot, const std::string& name,
                                             std::uint32_t number);
 
+/// Of all partitions together.
+[[nodiscard]] history_info history_of_topic(const topic_info& topic);
+
 } // namespace waybill::admin

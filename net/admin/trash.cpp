@@ -44,12 +44,16 @@ bool has_topic(admin_api& client, const std::string& name) {
   }
 }
 
-bool is_routine_item(const trash_item_info& item) {
-  for (auto cause = discard_cause::seek; cause <= discard_cause::rejected;
+/// 0: a person's deletion; 1: passed over by a client's default; 2: discarded as a setting asks.
+int routine_rank(const trash_item_info& item) {
+  using enum discard_cause;
+  if (item.cause == cause_name(start_at_end) || item.cause == cause_name(unfetched_commit))
+    return 1;
+  for (auto cause = seek; cause <= rejected;
        cause = static_cast<discard_cause>(static_cast<int>(cause) + 1))
     if (item.cause == cause_name(cause))
-      return is_routine(cause);
-  return false;
+      return is_routine(cause) ? 2 : 0;
+  return 0;
 }
 
 trash_items chosen_items(admin_api& client, const restore_request& request) {
@@ -76,10 +80,11 @@ trash_items chosen_items(admin_api& client, const restore_request& request) {
                       "list " +
                       request.topic + "`."};
   // Who undoes a purge does not want a day of rightly filtered or expired messages as well.
-  if (!std::ranges::all_of(inside, is_routine_item))
-    std::erase_if(inside, is_routine_item);
-  if (!inside.empty())
+  if (!inside.empty()) {
+    const auto first = routine_rank(*std::ranges::min_element(inside, {}, routine_rank));
+    std::erase_if(inside, [first](const auto& each) { return routine_rank(each) > first; });
     return {inside.rbegin(), inside.rend()};
+  }
   if (!deleted.empty())
     return {deleted.front()};
   if (request.group.empty() && !has_topic(client, request.topic))
@@ -151,7 +156,9 @@ restore_report restore_from_trash(admin_api& client, const restore_request& requ
     report.dead_letters += outcome.restored.dead_letters;
     report.may_repeat = report.may_repeat || outcome.restored.may_repeat;
     report.is_for_all_groups = report.is_for_all_groups || outcome.restored.is_for_all_groups;
-    std::ranges::copy(outcome.restored.missing, std::back_inserter(report.missing));
+    for (const auto& each : outcome.restored.missing) // a dry run says it for each item of a group
+      if (std::ranges::find(report.missing, each) == report.missing.end())
+        report.missing.push_back(each);
   }
   if (report.refused == report.items.size())
     throw client_error{*report.items.front().refusal};

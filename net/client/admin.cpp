@@ -14,7 +14,7 @@ constexpr int audits_begun_max = 5;
 bool needs_configure_group(const policy_change& change) {
   return change.filter || change.expires || change.max_length || change.max_bytes ||
          change.overflow || change.priorities || change.single_active || change.fail_for ||
-         change.kind;
+         change.kind || change.claims_nothing;
 }
 
 /// The contract reads negative values as "unchanged", so such a mistake would pass in silence.
@@ -93,6 +93,14 @@ void check_policy(const policy_change& change) {
     refuse("the highest priority must be from 0 (none) to 255");
   if (change.fail_for && change.fail_for->count() < 0)
     refuse("a group's fail-for must not be negative");
+}
+
+void configure_group(admin_api& api, const model::configure_group_request& request) {
+  check_policy(request.policy);
+  if (request.policy.claims_nothing == true)
+    ask(api, model::set_group_settings_request{request});
+  else
+    ask(api, request);
 }
 
 std::shared_ptr<void> answer_or_throw(model::any_answer answer) {
@@ -192,20 +200,17 @@ std::vector<group_info> admin_api::list_groups(const std::string& topic) {
 
 void admin_api::set_group(const std::string& topic, const std::string& group,
                           const policy_change& change) {
-  check_policy(change);
   if (needs_configure_group(change))
-    ask(*this, model::configure_group_request{topic, group, change});
-  else
-    ask(*this, model::set_group_request{topic, group, change});
+    return configure_group(*this, {topic, group, change});
+  check_policy(change);
+  ask(*this, model::set_group_request{topic, group, change});
 }
 
 void admin_api::ensure_group(const std::string& topic, const std::string& group,
                              const policy_change& change) {
   if (!change.filter)
     return set_group(topic, group, change);
-  check_policy(change);
-  ask(*this, model::configure_group_request{
-                 .topic = topic, .group = group, .policy = change, .keep_filter = true});
+  configure_group(*this, {.topic = topic, .group = group, .policy = change, .keep_filter = true});
 }
 
 void admin_api::saw_dropped(const std::string& topic, const std::string& group) {
@@ -252,8 +257,13 @@ restored_item admin_api::restore(const trash_item_info& item, const restore_choi
   // An earlier attempt, whose answer was lost, may have restored it.
   if (was_repeated && answer.error().code == ec::not_found)
     for (const auto& each : list_topics())
-      if (each.id == item.number)
-        return {each.name, item.messages, item.dead_letters};
+      if (each.id == item.number) {
+        restored_item back{each.name, item.messages, item.dead_letters};
+        if (item.kind == "queue")
+          back.missing.emplace_back("The node's answer was lost, so it is unknown whether all of "
+                                    "the queue's bindings have come back: check them.");
+        return back;
+      }
   throw client_error{answer.error()};
 }
 

@@ -17,6 +17,8 @@ std::shared_ptr<void> answer_or_throw(model::any_answer answer);
 /// The contract reads zero and negative values as "unchanged", so such a mistake would pass in
 /// silence. @throws client_error `bad_argument`
 void check_policy(const policy_change& change);
+/// Checks the policy, and calls a method that no node serves without obeying all of it.
+void configure_group(admin_api& api, const model::configure_group_request& request);
 
 /// Blocks. @throws client_error
 template <class Request>

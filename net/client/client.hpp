@@ -381,6 +381,9 @@ public:
   /// `partition_offline`, or the node's last answer, when a partition had no leader for `span` and
   /// for the client's `call_timeout`
   [[nodiscard]] bool is_idle(milliseconds span);
+  /// If this consumer has created its group: so many earlier messages are in the topic's history.
+  /// The group gets them only by a seek.
+  [[nodiscard]] std::uint64_t history_left() const;
   /// Returns when every ack so far is committed. @returns how many of all acks came too late
   std::uint64_t flush();
   /// Commits the acks, gives back held messages, and ends the subscription.

@@ -416,6 +416,7 @@ void consumer::extend(const message& m, milliseconds lease) { impl_->extend(m, l
 void consumer::keep(const message& m) { impl_->begin_work(m); }
 bool consumer::is_idle(milliseconds span) { return impl_->is_idle(span); }
 void consumer::give_back(const message& m) { impl_->give_back(m); }
+std::uint64_t consumer::history_left() const { return impl_->history_left(); }
 std::uint64_t consumer::flush() { return impl_->flush(); }
 void consumer::close() { impl_->close(); }
 

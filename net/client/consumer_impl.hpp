@@ -81,6 +81,10 @@ struct consumer::impl final : client_parts::link_user, std::enable_shared_from_t
   void end_work(const message& m);
   [[nodiscard]] steady_time idle_since() const;
   [[nodiscard]] bool is_idle(milliseconds span); ///< consumer_idle.cpp
+  [[nodiscard]] std::uint64_t history_left() const {
+    const std::lock_guard lock{mutex_};
+    return history_left_;
+  }
   [[nodiscard]] std::uint64_t committed() const; ///< acks that took effect
 
   // ---- the client's own connection's ------------------------------------------------------------
@@ -263,6 +267,7 @@ private:
   } takes_;
   std::uint64_t generation_ = 0; ///< of subscriptions
   milliseconds lease_{0};
+  std::uint64_t history_left_ = 0;
   bool is_interrupted_ = false;
   bool is_closed_ = false;
   bool is_ready_ = false;

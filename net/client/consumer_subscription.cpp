@@ -247,6 +247,7 @@ void consumer::impl::subscribed(wire::SubscribeOutcome::Reader outcome) {
     const std::lock_guard lock{mutex_};
     is_more = pace_.reads(partitions_) || told_credit_ != pace_.asked();
     lease_ = milliseconds{std::clamp<std::uint64_t>(ok.getLeaseMs(), 1, lease_ms_max)};
+    history_left_ = std::max(history_left_, ok.getHistory());
     subscribed_at_ = steady_clock::now();
     is_ready_ = true;
     changed_.notify_all();

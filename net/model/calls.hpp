@@ -116,6 +116,10 @@ struct configure_group_request {
   bool keep_filter = false;     ///< an existing group with another filter is refused, not changed
   bool only_if_default = false; ///< a group whose policy somebody has set stays as it is
 };
+struct set_group_settings_request {
+  WAYBILL_ANSWERED_BY(none);
+  configure_group_request plain;
+};
 struct delete_group_request {
   WAYBILL_ANSWERED_BY(none);
   std::string topic, group;

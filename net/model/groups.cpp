@@ -40,6 +40,8 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(kind, "kind", "kind",
                       "Kafka's consumers commit offsets; all others settle leases")
             .one_of("leases offsets"),
+        WAYBILL_FIELD(claims_nothing, "claimsNothing", "claims_nothing",
+                      "What it settles stays for a later group"),
     });
 
 WAYBILL_TABLE(
@@ -152,6 +154,7 @@ WAYBILL_CALL(configure_group_request, "configureGroup",
                  WAYBILL_WIRE(keep_filter, "keepFilter"),
                  WAYBILL_WIRE(only_if_default, "onlyIfDefault"),
              });
+WAYBILL_CALL(set_group_settings_request, "setGroupSettings", {WAYBILL_WIRE(plain, ".")});
 WAYBILL_CALL(delete_group_request, "deleteGroup",
              {WAYBILL_WIRE(topic, "topic"), WAYBILL_WIRE(group, "group")});
 WAYBILL_CALL(saw_dropped_request, "sawDropped",

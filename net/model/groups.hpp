@@ -38,6 +38,9 @@ struct policy_change {
   std::optional<milliseconds> fail_for{};
   /// Kafka's clients turn a group to `offsets`. Other consumers need `leases`.
   std::optional<group_kind> kind{};
+  /// What the group settles stays for a later group, as if it had not read.
+  std::optional<bool> claims_nothing{};
+  friend bool operator==(const policy_change&, const policy_change&) = default;
 };
 struct group_partition_info {
   std::uint32_t partition = 0;

@@ -10,6 +10,7 @@ WAYBILL_HAS_TABLE(log_position);
 WAYBILL_HAS_TABLE(retention_change);
 WAYBILL_HAS_TABLE(transaction_totals);
 WAYBILL_HAS_TABLE(compaction_info);
+WAYBILL_HAS_TABLE(history_info);
 WAYBILL_HAS_TABLE(compaction_books);
 WAYBILL_HAS_TABLE(growth_options);
 WAYBILL_HAS_TABLE(partition_info);

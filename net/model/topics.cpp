@@ -77,6 +77,17 @@ WAYBILL_TABLE(
             "What keeps compaction from the log's end; empty if nothing does, and in overviews"),
     });
 
+WAYBILL_TABLE(
+    history_info, "PartitionHistory", "",
+    {
+        WAYBILL_FIELD(messages, "messages", "messages",
+                      "Settled messages that a seek can bring back"),
+        WAYBILL_FIELD(bytes, "bytes", "bytes", "Of those, estimated"),
+        WAYBILL_FIELD(since, "since", "since", "About when the oldest of them was published")
+            .or_null(),
+        WAYBILL_FIELD(is_cut, "cut", "cut", "It would reach further if the disks had more space"),
+    });
+
 WAYBILL_TABLE(partition_info, "TopicPartition", "",
               {
                   WAYBILL_FIELD(number, "number", "partition"),
@@ -103,6 +114,7 @@ WAYBILL_TABLE(partition_info, "TopicPartition", "",
                   WAYBILL_FIELD(commit, "commit", "commit"),
                   WAYBILL_FIELD(transactions, "transactions", "transactions"),
                   WAYBILL_FIELD(compaction, "compaction", "compaction"),
+                  WAYBILL_FIELD(history, "history", "history"),
               });
 
 WAYBILL_TABLE(

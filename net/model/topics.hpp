@@ -21,6 +21,13 @@ struct compaction_info {
   std::string waits_for{};              ///< what keeps it from the log's end; empty: nothing
 };
 
+/// Settled messages that only a seek or a Kafka fetch brings.
+struct history_info {
+  std::uint64_t messages = 0, bytes = 0;
+  wall_time since{};   ///< about when the oldest was published; none: there is none
+  bool is_cut = false; ///< it would reach further if the disks had more space
+};
+
 struct partition_info {
   std::uint32_t number = 0;
   std::string state; ///< "leading", "recovering", "offline"
@@ -43,6 +50,7 @@ struct partition_info {
   bool waiting = false;
   transaction_totals transactions{};
   compaction_info compaction{};
+  history_info history{};
 };
 /// How long a topic's messages stay, beside "until every group has settled them"; 0: off. Absent:
 /// unchanged, or off for a new topic.

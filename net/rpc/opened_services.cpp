@@ -165,6 +165,7 @@ public:
           ok.setLeaseMs(static_cast<std::uint64_t>(opened->lease.count()));
           ok.setPartitions(opened->partitions);
           ok.setTopicId(opened->topic.value);
+          ok.setHistory(opened->history);
           ok.setCreated(
               kj::arrayPtr(std::as_const(opened->created).data(), opened->created.size()));
         }));

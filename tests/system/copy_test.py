@@ -257,6 +257,19 @@ def a_purge_is_undone_from_a_copy_of_the_directory(main: Side, binaries: pathlib
     say("a purge is undone from a spare node")
 
 
+def a_copy_claims_nothing(side: Side) -> None:
+    for topic in "kept-from", "kept-to":
+        side.cli.call("topic", "create", topic, "--history", "0")
+    side.publish("kept-from", range(5))
+    side.cli.call("copy", "kept-from", "kept-to", "--group", "mirror")
+    came = side.cli.call("consume", "kept-from", "--group", "billing", "--max", "5", "--idle-exit", "20s")
+    must("a later group gets what was copied", len(came.split()) == 5, came)
+    for options, is_set in ([], True), (["--no-claims-nothing"], False), (["--claims-nothing"], True):
+        said = programs.in_one_line(side.cli.call("group", "set", "kept-from", "mirror", "--attempts", "9", *options))
+        must("it is a setting of the group", ("claims nothing" in said) == is_set, said)
+    say("a copy claims nothing")
+
+
 def mistakes_are_named(side: Side) -> None:
     for words, status, part in ((["copy", "mails", "mails"], 2, "the same topic"),
                                 (["copy", "mails", "nowhere"], 1, "Target")):
@@ -300,6 +313,7 @@ def main() -> None:
         all_three_are_killed(source, target, stack)
         times_and_redrives_are_respected(target)
         mistakes_are_named(target)
+        a_copy_claims_nothing(target)
         a_restored_source_is_noticed(source, target)
         rollbacks_do_not_hide_a_restore(source, target)
         reclaiming = Side(binaries, pathlib.Path(directory), "reclaiming", "--storage.generation-bytes=1MiB",

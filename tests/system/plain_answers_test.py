@@ -34,13 +34,27 @@ def bodies(cli: programs.CommandLine, topic: str) -> list[str]:
 
 
 def settled_messages_are_explained(cli: programs.CommandLine) -> None:
-    cli.call("topic", "create", "replay", "--partitions", "2")
+    cli.call("topic", "create", "replay", "--partitions", "2", "--history", "0")
     cli.call("publish", "replay", lines="abc")
     cli.call("consume", "replay", "-g", "billing", "-n", "3")
-    reason = "3 messages were settled by every group; only a topic with `--keep` can replay them"
+    reason = "3 messages were settled by every group; only a topic with history or `--keep` can replay them"
     says(cli, ["consume", "replay", "-g", "analytics", "--from", "earliest", "--idle-exit", "100ms"], 0, reason)
     says(cli, ["group", "seek", "replay", "billing", "earliest"], 0, reason)
     must("a seek that misses nothing says nothing", "settled" not in cli.call("group", "seek", "replay", "billing", "latest"))
+
+
+def history_is_told_and_reached(cli: programs.CommandLine) -> None:
+    cli.call("topic", "create", "past", "--partitions", "2")
+    cli.call("publish", "past", lines="abc")
+    cli.call("consume", "past", "-g", "billing", "-n", "3")
+    history = [each["history"] for each in cli.objects("topic", "describe", "past")[0]["partitions"]]
+    must("the history is counted", sum(each["messages"] for each in history) == 3 and not history[0]["cut"], history)
+    says(cli, ["topic", "describe", "past"], 0, "It has 3 messages (")
+    says(cli, ["consume", "past", "-g", "late", "--idle-exit", "100ms"], 0, "history has 3 earlier messages")
+    cli.call("group", "seek", "past", "late", "oldest")
+    for options in (["-g", "late"], ["-g", "all", "--from", "oldest"], ["-g", "timed", "--from", "1h"]):
+        came = cli.call("consume", "past", *options, "-n", "3", "--idle-exit", "20s")
+        must(f"{options} reaches the history", sorted(came.split()) == ["a", "b", "c"], came)
 
 
 def empty_inputs_are_told(cli: programs.CommandLine, work: pathlib.Path) -> None:
@@ -131,6 +145,7 @@ def main() -> None:
         help_uses_the_usual_words(cli, binaries)
         both_names_of_an_option_work(cli)
         settled_messages_are_explained(cli)
+        history_is_told_and_reached(cli)
         empty_inputs_are_told(cli, work)
         files_are_taken_as_meant(cli)
         delayed_messages_travel_apart(cli)

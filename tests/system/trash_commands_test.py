@@ -105,6 +105,21 @@ def items_of_partitions_come_back(cli: CommandLine, http: str) -> None:
     say("items of partitions come back")
 
 
+def a_group_is_told_what_it_has_missed(cli: CommandLine) -> None:
+    cli.call("topic", "create", "gaps", "--partitions", "3", "--history", "0")
+    for group in "billing", "other":
+        cli.call("group", "set", "gaps", group)
+    cli.call("group", "delete", "gaps", "billing", "--yes")
+    listed = cli.call("trash", "list", "gaps")
+    must("empty items share a line", len(items(cli, "gaps")) == 3 and listed.count("group-deleted") == 1, listed)
+    cli.call("publish", "gaps", lines=NUMBERS)
+    take(cli, "gaps", 20, "other")
+    for options in ["--dry-run"], []:
+        refused(cli, "Group billing cannot get", "trash", "restore", "gaps", "--group", "billing", *options)
+    must("the group is back all the same", not items(cli, "gaps"))
+    say("a restored group is told what it has missed")
+
+
 def grants_of_the_former_name_apply(cli: CommandLine, binaries: Path, port: int) -> None:
     def user(name: str, *grants: str) -> CommandLine:
         own = CommandLine(binaries, port)
@@ -227,6 +242,7 @@ def main() -> None:
             a_queue_comes_back_as_a_queue(cli, amqp_port)
             a_backup_has_the_trash(cli, binaries, work)
             items_of_partitions_come_back(cli, http)
+            a_group_is_told_what_it_has_missed(cli)
             bindings_come_back_or_are_named(cli, amqp_port)
             a_target_is_in_the_same_virtual_host(cli)
             grants_of_the_former_name_apply(cli, binaries, port)

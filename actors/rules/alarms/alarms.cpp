@@ -152,10 +152,10 @@ constexpr std::array kinds{
                "Let the consumers catch up, or raise the limits with `waybill topic set`. After a "
                "removal, `waybill group seen TOPIC GROUP` clears the alarm."},
     alarm_kind{"topic-growing",
-               "Unread messages in topics with `keep`, such as Kafka's, have reached a quarter of "
+               "Unread messages in topics without a maximum age or size have reached a quarter of "
                "the free disk space.",
                "Consume them, delete abandoned groups, or let them expire with `waybill topic set "
-               "TOPIC --keep AGE --retain-age AGE`."},
+               "TOPIC --retain-age AGE`."},
     alarm_kind{
         "compaction-failed",
         "A partition cannot be compacted, so it grows. Nothing was removed by the failed step.",

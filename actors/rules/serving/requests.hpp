@@ -464,6 +464,7 @@ struct subscription_info {
   topic_id topic{};
   /// The partitions in which this call created the group. Known only if it has group settings.
   std::vector<std::uint32_t> created{};
+  std::uint64_t history = 0; ///< the sum of `join_result::history`
 };
 struct admin_answer {
   std::shared_ptr<void> value;     ///< of the type that the request names

@@ -23,9 +23,9 @@ message went as a dead letter. Times are those of the leader. A receipt can be u
 message id.
 
 The history is read from the partition's log. Messages that every group has settled stay there for a
-while (the node setting storage.history-bytes). Gaps in the history are reported: a leader records
-events every few seconds, and unrecorded events are lost if it crashes. Deleted groups appear only
-in the part of the log that had to be read.
+while (the topic's --history, and the node setting storage.history-bytes). Gaps in the history are
+reported: a leader records events every few seconds, and unrecorded events are lost if it crashes.
+Deleted groups appear only in the part of the log that had to be read.
 
 --key traces the newest messages with that key. It searches the partition that the client libraries
 select for the key. If there is no match, it searches the others, because a producer may choose the

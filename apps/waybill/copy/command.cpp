@@ -4,6 +4,7 @@
 #include "apps/waybill/common/signals.hpp"
 #include "apps/waybill/copy/copy_run.hpp"
 #include "net/admin/groups.hpp"
+#include "net/admin/topics.hpp"
 #include "storage/model/compaction.hpp"
 
 #include <algorithm>
@@ -26,9 +27,11 @@ have the same number of partitions, each message keeps its partition; otherwise 
 The messages get new ids.
 
 The copy consumes FROM as a group. Like any new group, it gets the messages that some group has not
-yet settled, and those that the topic retains (--keep). A message is acknowledged only after the
+yet settled, and those that the topic retains (--keep). To copy the topic's history too, create the
+group first: `waybill group set FROM GROUP --from oldest`. A message is acknowledged only after the
 target has confirmed it. FROM retains messages for that group, so delete the group when you no
-longer need the copy.
+longer need the copy. The group claims nothing: FROM also keeps what only the copy has read, until
+another group settles it or --retain-age or --retain-bytes deletes it.
 
 Of prepared messages, only committed ones are copied, as plain messages. A partition waits at an
 undecided message until it is decided. The group must have no filter.
@@ -218,10 +221,27 @@ private:
                                                   j.from.name + " " + j.group + " --no-filter`."}};
   }
 
+  /// Before cluster version 12 no group can claim nothing.
+  static void claim_nothing(const copying::job& j) {
+    policy_change policy{};
+    policy.claims_nothing = true;
+    try {
+      j.source.set_group(j.from.name, j.group, policy);
+    } catch (const client_error& e) {
+      // A change needs every partition's leader, but a copy that resumes does not.
+      if (e.code() != ec::version_unsupported &&
+          (is_new_group(j.source, j.from.name, j.group) ||
+           find_group(j.source, j.from.name, j.group).policy.claims_nothing != true))
+        throw;
+    }
+  }
+
   /// The messages of a copy never fail, so a crash should neither delay nor dead-letter them.
   void begin(const copying::job& j) {
-    if (!is_new_group(j.source, j.from.name, j.group))
-      return expect_no_filter(j);
+    if (!is_new_group(j.source, j.from.name, j.group)) {
+      expect_no_filter(j);
+      return claim_nothing(j);
+    }
     policy_change policy;
     policy.delay = milliseconds{100};
     policy.factor = 1;
@@ -229,13 +249,17 @@ private:
     try {
       j.source.set_group(j.from.name, j.group, policy);
     } catch (const client_error& e) {
-      // Then the subscription makes the group, with the node's defaults.
+      // Then the group is made with the node's defaults.
       if (e.code() != ec::not_allowed && e.code() != ec::bad_argument)
         throw;
     }
+    claim_nothing(j);
     if (c_.json_wanted)
       return;
-    const auto missed = missed_by_new_group(j.source, j.from.name, j.group);
+    auto missed = missed_by_new_group(j.source, j.from.name, j.group);
+    if (const auto count = history_of_topic(j.from).messages; count > 0)
+      missed += " The topic's history has " + counted(count, "message") +
+                ", which only a group that was created with `--from oldest` gets.";
     c_.err.note("Group " + j.group + " of topic " + j.from.name +
                 " is new, and retains the messages until they are copied." +
                 (missed.empty() ? "" : " Some older messages will not be copied:" + missed));

@@ -59,7 +59,8 @@ std::string queueing_text(const policy_change& p) {
             std::string{overflow_mode_names.at(static_cast<std::size_t>(*p.overflow))} + ")";
   if (p.priorities > 0u)
     text += ", priorities up to " + std::to_string(*p.priorities);
-  return text + (p.single_active.value_or(false) ? ", single active consumer" : "");
+  return text + (p.single_active.value_or(false) ? ", single active consumer" : "") +
+         (p.claims_nothing.value_or(false) ? ", claims nothing" : "");
 }
 
 std::string policy_text(const policy_change& p) {
@@ -310,6 +311,11 @@ void add_set_command(command_spec& group, context& c, const std::shared_ptr<grou
   add_names(*change, c, *s);
   add_arguments(*change, set_group_arguments(*s));
   change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes("--ordered");
+  change
+      ->add_flag_callback(
+          "--no-claims-nothing", [s] { s->policy.claims_nothing = false; },
+          "Let go of what this group settles, as usual")
+      ->excludes("--claims-nothing");
   change->add_flag("--no-filter", s->no_filter, "Remove the filter")
       ->excludes("--tag")
       ->excludes("--filter");

@@ -84,6 +84,20 @@ std::string similar_text(client& depot, const std::string& topic, const std::str
   return near.empty() ? near : " There is a group " + near + ".";
 }
 
+/// Empty: a new group leaves no history unread.
+std::string unread_history_text(client& cluster, const seek_wish& start) {
+  try {
+    const auto count = history_of_topic(cluster.describe_topic(start.topic)).messages;
+    if (count == 0)
+      return {};
+    return " The topic's history has " + counted(count, "earlier message") +
+           ": `waybill group seek " + start.topic + " " + start.group +
+           " oldest` delivers them, as `--from oldest` does for a new group.";
+  } catch (const client_error&) {
+    return {}; // the command itself reports what is wrong
+  }
+}
+
 constexpr const char* seek_explanation =
     R"(Unacknowledged messages before the position are skipped. If the group seeks back within a day (the
 node setting delivery.skipped-kept), it gets exactly those messages again. They stay on disk until
@@ -91,8 +105,8 @@ then, unless the topic's retention (--retain-age, --retain-bytes) deletes them f
 the command asks for confirmation before it skips unread messages.
 
 Messages after the position are delivered again, even if they were acknowledged. Dead letters are
-not, and messages that every group has acknowledged may already be deleted, unless the topic retains
-them (--keep).
+not. Messages that every group has acknowledged come back as far as the topic's --history and --keep
+reach: `waybill topic describe` shows that.
 
 A TIME selects the first message that the node received at or after that time. It is local time
 unless it ends in Z or a UTC offset, and must not be in the future. A plain number is an offset:
@@ -121,7 +135,9 @@ std::string missed_by_new_group(client& depot, const std::string& topic, const s
       p.ready += p.filtered + p.rolled_back;
       from_start.partitions.emplace_back(p.partition, sought{});
     }
-    const auto text = settled_by_all_text(before, count_settled_by_all(before, made, from_start));
+    const auto missed = count_settled_by_all(before, made, from_start);
+    const auto text =
+        settled_by_all_text(before, missed - std::min(missed, history_of_topic(before).messages));
     return text.empty() ? text : " " + text;
   } catch (const client_error&) {
     return {}; // the command itself reports what is wrong
@@ -145,7 +161,9 @@ bool begin_group(context& c, client& depot, const seek_wish& start, const policy
   }
   if (begins && (from.empty() || from == "earliest"))
     text = " is new: it starts at the oldest message that topic " + topic + " has for it." + text +
-           (c.json_wanted ? "" : missed_by_new_group(depot, topic, group, policy));
+           (c.json_wanted ? ""
+                          : missed_by_new_group(depot, topic, group, policy) +
+                                unread_history_text(depot, start));
   else if (begins)
     text = make_group(depot, start, policy) + text;
   else if (!from.empty())

@@ -82,8 +82,16 @@ std::string retention_text(const retention_change& r) {
 std::string history_text(const topic_info& topic) {
   if (topic.history == milliseconds{0})
     return {};
-  return paragraph("Its history keeps settled messages for " + to_string(topic.history) +
-                   ", as far as the disk allows.");
+  auto text = "Its history keeps settled messages for " + to_string(topic.history) +
+              ", as far as the disk allows.";
+  const auto now = history_of_topic(topic);
+  if (now.messages > 0)
+    text += " It has " + counted(now.messages, "message") + " (" +
+            human_bytes(static_cast<double>(now.bytes)) + "), back to about " +
+            iso_time(now.since) + ".";
+  if (now.is_cut)
+    text += " A lack of space has shortened it: see storage.history-bytes.";
+  return paragraph(text);
 }
 
 /// Empty: the nodes' `trash.keep` applies.
@@ -418,8 +426,8 @@ void add_topic_commands(command_spec& app, context& c) {
   gone->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   add_argument(*gone, permanent_argument(s->how));
-  gone->footer("The topic goes to the trash: see `waybill trash`. Its name is free "
-               "at once.\n"
+  gone->footer("The topic goes to the trash, even if it is empty: see `waybill trash`. Its name is "
+               "free at once.\n"
                "Example: waybill topic delete orders --yes");
   gone->callback([s, &c] { c.run = [s, &c] { return remove(c, *s); }; });
 }

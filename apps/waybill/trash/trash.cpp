@@ -13,6 +13,8 @@
 #include "storage/model/trash.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <unistd.h>
 
 namespace waybill::cli {
@@ -48,6 +50,38 @@ std::string subject_of(const trash_item_info& item) {
          (item.group.empty() ? "" : ", group " + item.group);
 }
 
+/// A removed group has an item in each partition. Those without messages share a line.
+class empty_items {
+public:
+  void add(const trash_item_info& item) {
+    if (is_empty(item))
+      ++counts_[key_of(item)];
+  }
+  /// What the item's line is about. Empty: an earlier line has covered it.
+  [[nodiscard]] std::string take_subject(const trash_item_info& item) {
+    if (!shares_line(item))
+      return subject_of(item);
+    if (!told_.insert(key_of(item)).second)
+      return {};
+    return counted(counts_.at(key_of(item)), "partition") + " of " + item.topic + ", group " +
+           item.group;
+  }
+  [[nodiscard]] bool shares_line(const trash_item_info& item) const {
+    return is_empty(item) && counts_.contains(key_of(item)) && counts_.at(key_of(item)) > 1;
+  }
+
+private:
+  static bool is_empty(const trash_item_info& item) {
+    return !item.group.empty() && item.messages + item.dead_letters == 0;
+  }
+  static std::string key_of(const trash_item_info& item) {
+    return item.topic + " " + item.group + " " + item.cause;
+  }
+
+  std::map<std::string, std::size_t> counts_;
+  std::set<std::string> told_;
+};
+
 /// To the minute, so that the table fits a terminal.
 std::string minute_text(wall_time at) { return iso_time(at).substr(0, 16) + "Z"; }
 
@@ -60,9 +94,15 @@ status list_trash(context& c, const trash_options& s) {
            {"WHY"},
            {"UNTIL", align::left, overlong::stays_whole}}};
   std::string lines;
+  empty_items folded;
+  for (const auto& each : found.items)
+    folded.add(each);
   for (const auto& each : found.items) {
     lines += json_line(json_of(each));
-    t.add({model::item_id(each), subject_of(each), grouped(each.messages),
+    const auto subject = folded.take_subject(each);
+    if (subject.empty())
+      continue;
+    t.add({folded.shares_line(each) ? "-" : model::item_id(each), subject, grouped(each.messages),
            grouped(each.dead_letters),
            each.cause + (each.by.empty() ? "" : " by " + printable(each.by, shown_name_max)),
            minute_text(each.kept_until)});
@@ -79,7 +119,8 @@ status list_trash(context& c, const trash_options& s) {
   return found.missing.empty() ? status::done : status::failed;
 }
 
-std::string outcome_text(const restore_outcome& outcome, const restore_request& request) {
+std::string outcome_text(const restore_outcome& outcome, const restore_request& request,
+                         empty_items& folded) {
   const auto& [item, restored, refusal] = outcome;
   if (refusal)
     return paragraph("Item " + model::item_id(item) +
@@ -89,7 +130,12 @@ std::string outcome_text(const restore_outcome& outcome, const restore_request& 
   if (!item.partition)
     return paragraph(verb + subject_of(item) + (to.empty() ? "" : " as " + to) + ", with " +
                      contents_text(restored) + ".");
-  return paragraph(verb + contents_text(restored) + " of " + subject_of(item) +
+  const auto subject = folded.take_subject(item);
+  if (subject.empty())
+    return {};
+  if (to.empty() && !item.group.empty() && item.messages + item.dead_letters == 0)
+    return paragraph(verb + subject + ", which had no messages there (" + item.cause + ").");
+  return paragraph(verb + contents_text(restored) + " of " + subject +
                    (to.empty() ? "" : " to topic " + to) + " (" + item.cause + ").");
 }
 
@@ -107,8 +153,12 @@ status restore_trash(context& c, restore_request request) {
   if (!request.how.dry_run)
     report = restore_from_trash(cluster, request);
   std::string text;
+  empty_items folded;
   for (const auto& each : report.items)
-    text += outcome_text(each, request);
+    if (!each.refusal)
+      folded.add(each.item);
+  for (const auto& each : report.items)
+    text += outcome_text(each, request, folded);
   for (const auto& each : report.missing)
     text += paragraph(printable(each, 2'000));
   answer(c, json_of(report), text + (report.dry_run ? "Nothing was changed.\n" : ""));
@@ -161,8 +211,8 @@ std::vector<trash_item_info> undo_hint::items() const {
 }
 
 std::string undo_hint::text() const {
-  auto added = items();
-  const auto all = added.size();
+  const auto all = items();
+  auto added = all;
   std::erase_if(added, [this](const trash_item_info& each) {
     return std::ranges::any_of(before_, [&each](const trash_item_info& old) {
       return model::item_id(old) == model::item_id(each) && old.messages == each.messages &&
@@ -171,10 +221,18 @@ std::string undo_hint::text() const {
   });
   if (added.empty())
     return {};
-  const auto command = all == added.size() ? "restore " + topic_
-                       : added.size() == 1
-                           ? "restore " + topic_ + " --item " + model::item_id(added.front())
-                           : "list " + topic_;
+  const auto& group = added.front().group;
+  const auto is_of_group = [&group](const trash_item_info& each) { return each.group == group; };
+  auto command = "restore " + topic_;
+  if (all.size() > added.size()) {
+    if (added.size() == 1)
+      command += " --item " + model::item_id(added.front());
+    else if (!group.empty() && std::ranges::all_of(added, is_of_group) &&
+             std::ranges::count_if(all, is_of_group) == std::ssize(added))
+      command += " --group " + group;
+    else
+      command = "list " + topic_;
+  }
   return "To undo this until " + minute_text(added.back().kept_until) + ": waybill trash " +
          command + "\n";
 }
@@ -198,13 +256,15 @@ void add_trash_commands(command_spec& app, context& c) {
   auto* back = trash->add_subcommand("restore", "Bring back messages, a group, a topic or a queue");
   add_trash_topic(*back, c, *s)->required();
   add_arguments(*back, restore_arguments(*s));
-  back->footer(
-      "Without --group and --item, it restores all that the topic's groups have lost. If there is "
-      "nothing of that kind, it restores the topic of that name that was deleted last. The exit "
-      "status is 1 if anything has not come back, such as a queue's binding.\n"
-      "Examples: waybill trash restore orders --dry-run\n"
-      "          waybill trash restore orders --group billing\n"
-      "          waybill trash restore orders --item 0-17 --to late-orders");
+  back->footer("Without --group and --item, it restores all that the topic's groups have lost. If "
+               "there is nothing of that kind, it restores the topic of that name that was deleted "
+               "last. What people have deleted comes first, the next call restores what Kafka's "
+               "consumers have passed over, and a further one what was filtered or has expired. "
+               "The exit status is 1 if anything has not come back, such as a queue's binding, or "
+               "messages that the topic took and released while the group was deleted.\n"
+               "Examples: waybill trash restore orders --dry-run\n"
+               "          waybill trash restore orders --group billing\n"
+               "          waybill trash restore orders --item 0-17 --to late-orders");
   back->callback([s, &c] { c.run = [s, &c] { return restore_trash(c, *s); }; });
 
   auto* gone = trash->add_subcommand("empty", "Permanently delete a topic's trash");

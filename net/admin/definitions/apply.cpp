@@ -87,11 +87,10 @@ void read_unserved(admin_api& cluster, cluster_state& into) {
 void put_group(admin_api& cluster, const group_definition& group, const planned_change& change) {
   if (!change.keeps_later_changes)
     return cluster.set_group(group.topic, group.name, group.request.policy);
-  check_policy(group.request.policy);
-  ask(cluster, model::configure_group_request{.topic = group.topic,
-                                              .group = group.name,
-                                              .policy = group.request.policy,
-                                              .only_if_default = true});
+  configure_group(cluster, {.topic = group.topic,
+                            .group = group.name,
+                            .policy = group.request.policy,
+                            .only_if_default = true});
 }
 
 /// What a new topic has until all its groups exist.

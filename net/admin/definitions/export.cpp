@@ -111,6 +111,8 @@ json definition_json(const group_definition& group) {
     object["single_active"] = true;
   if (policy.kind == group_kind::offsets)
     object["kind"] = "offsets";
+  if (policy.claims_nothing.value_or(false))
+    object["claims_nothing"] = true;
   return object;
 }
 

@@ -192,6 +192,8 @@ planned_change group_update(group_definition wanted, const policy_change& now) {
   compare("single_active", policy.single_active, {now.single_active.value_or(false)},
           change.details);
   compare("kind", policy.kind, {now.kind.value_or(group_kind::leases)}, change.details);
+  compare("claims_nothing", policy.claims_nothing, {now.claims_nothing.value_or(false)},
+          change.details);
   change.can_drop_messages =
       !policy.filter.value_or("").empty() || is_tighter(policy.expires, now.expires);
   change.request = std::move(wanted);

@@ -77,6 +77,7 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &list_groups_request::call,
                                  &set_group_request::call,
                                  &configure_group_request::call,
+                                 &set_group_settings_request::call,
                                  &decide_request::call,
                                  &list_undecided_request::call,
                                  &list_trash_request::call,

@@ -87,6 +87,7 @@ function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPo
         "Length limit": limits.some(Boolean) && `${limits.filter(Boolean).join(" or ")}; then ${policy.overflow}`,
         Priorities: !!policy.priorities && `up to ${policy.priorities}`,
         "Active consumers": policy.single_active && "one for each partition",
+        "What it settles": policy.claims_nothing && "stays for a later group",
         Ordering: policy.ordered ? "by key" : "none",
         Filter: filter ? (
           <a href={linkTo("messages", { topic, filter })}>
@@ -114,7 +115,7 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
   const [round, setRound] = useState(0);
   const [trial, setTrial] = useState<Schema["FilterTrial"]>();
   const known = useAsked(at("/v1/topics/{topic}/groups/{group}", { topic, group }), { round });
-  const change = async ({ attempts, priorities, active, ...rest }: Entered) => {
+  const change = async ({ attempts, priorities, active, claims, ...rest }: Entered) => {
     await send(
       "patch",
       "/v1/topics/{topic}/groups/{group}",
@@ -123,6 +124,7 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
         attempts: numberIn(attempts),
         priorities: numberIn(priorities),
         single_active: active ? active === "one" : undefined,
+        claims_nothing: claims ? claims === "on" : undefined,
         ...rest,
       },
     );
@@ -148,6 +150,7 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
       <Field label="Highest priority" name="priorities" type="number" min={0} max={255} placeholder="0 is off" />
       <SelectField label="Active consumers in a partition" name="active" of={["", "all", "one"]} />
       <Field label="Delete the group after this long without a consumer" name="expires" placeholder="1h; 0 is never" />
+      <SelectField label="Keep what it settles for a later group" name="claims" of={["", "on", "off"]} />
       <SelectField label="Kind (offsets for Kafka’s consumers)" name="kind" of={["", "leases", "offsets"]} />
     </Action>
   );

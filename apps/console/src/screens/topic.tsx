@@ -2,7 +2,7 @@
 import { useState } from "preact/hooks";
 import { go, linkTo, useQuery, type Names } from "../data/address";
 import { at, send, type Schema } from "../data/api";
-import { useLive } from "../data/live";
+import { useAsked, useLive } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
 import {
   AsOf,
@@ -67,6 +67,22 @@ const columns: Column<Partition>[] = [
   { title: "Next offset", look: "number", cell: (row) => <Count of={row.next_offset} /> },
 ];
 
+function HistoryReach({ topic }: { topic: string }) {
+  const known = useAsked(at("/v1/topics/{topic}", { topic }), { round: 0 });
+  const all = known.data?.partitions.map((each) => each.history) ?? [];
+  const since = all.flatMap((each) => (each.since ? [each.since] : [])).sort()[0];
+  return (
+    <>
+      {since && (
+        <p>
+          reaches back to <Time at={since} />
+        </p>
+      )}
+      {all.some((each) => each.cut) && <State tone="bad">shortened for lack of space</State>}
+    </>
+  );
+}
+
 function Settings({ row }: { row: Schema["TopicRow"] }) {
   const { topic, retention } = row;
   const configs = Object.entries(row.kafka_configs).map(([name, value]) => `${name}=${value}`);
@@ -121,7 +137,15 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
               : Math.max(retention.keep_ms, row.history_ms) > 0
                 ? `when they are ${span(Math.max(retention.keep_ms, row.history_ms))} old`
                 : "when every group is done with them",
-          History: row.history_ms > 0 ? `${span(row.history_ms)}, as far as the disk allows` : "none",
+          History:
+            row.history_ms > 0 ? (
+              <>
+                <p>{span(row.history_ms)}, as far as the disk allows</p>
+                <HistoryReach topic={topic} />
+              </>
+            ) : (
+              "none"
+            ),
           Trash: retention.trash_ms !== undefined && (retention.trash_ms > 0 ? span(retention.trash_ms) : "none"),
           "Unconsumed messages are deleted": (
             <>
