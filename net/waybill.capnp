@@ -222,7 +222,7 @@ interface Session {
   # `onlyIfDefault`: a group whose policy somebody has set stays as it is.
   setGroupSettings @80 (topic :Text, group :Text, policy :Policy, keepFilter :Bool, onlyIfDefault :Bool)
       -> (outcome :Done);
-  # As `configureGroup`, for a policy with fields after `kind`, which release 0.3.0 would ignore.
+  # As `configureGroup`, for a policy with `further` settings, which release 0.3.0 would ignore.
   deleteGroup @8 (topic :Text, group :Text) -> (outcome :Done);
 
   listDeadLetters @9 (topic :Text, group :Text, partition :UInt32, from :UInt64, most :UInt32,
@@ -1087,7 +1087,7 @@ struct Policy {
   singleActive @14 :Int8 = -1;    # 1: only one consumer at a time gets messages
   failForMs @15 :Int64 = -1;      # after `attemptsMax`, a message is retried each second until it has failed so long
   kind @16 :Int8 = -1;            # 0: consumers settle leases; 1: they commit offsets, over Kafka's protocol
-  claimsNothing @17 :Int8 = -1;   # 1: what it settles stays for a later group. Set it with `setGroupSettings`
+  further @17 :List(KafkaConfig); # later settings by name, such as `claims_nothing`: "true". Set them with `setGroupSettings`
 }
 
 struct GroupInfo {

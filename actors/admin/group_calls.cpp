@@ -5,7 +5,7 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "actors/session/filter_checks.hpp"
-#include "actors/tie_members.hpp"
+#include "storage/model/group_settings.hpp"
 
 namespace waybill {
 
@@ -43,30 +43,6 @@ void at_every_leader(
 
 // ---- Settings -----------------------------------------------------------------------------------
 
-/// The one list of a group's settings, between `policy_change`, `policy_update` and `group_policy`.
-template <class To, class From>
-To settings_of(const From& from) {
-  // Fails to compile when `policy_change` gets a member: add it below.
-  using all_members [[maybe_unused]] = decltype(tie_members<17>(std::declval<policy_change&>()));
-  return {.lease = from.lease,
-          .delay = from.delay,
-          .delay_max = from.delay_max,
-          .attempts_max = from.attempts_max,
-          .factor = from.factor,
-          .jitter = from.jitter,
-          .ordered = from.ordered,
-          .filter = from.filter,
-          .expires = from.expires,
-          .max_length = from.max_length,
-          .max_bytes = from.max_bytes,
-          .overflow = from.overflow,
-          .priorities = from.priorities,
-          .single_active = from.single_active,
-          .fail_for = from.fail_for,
-          .kind = from.kind,
-          .claims_nothing = from.claims_nothing};
-}
-
 std::optional<failure> bad_update(const policy_update& change) {
   if (change.overflow > overflow_mode::refuse_and_dead_letter)
     return failure{ec::bad_argument, "the overflow mode is not known here: use refuse, "
@@ -86,14 +62,17 @@ void serve(const model::configure_group_request& request, const plain_reply& rep
     return reply.refuse({ec::bad_name, "\"" + request.group +
                                            "\" is not a valid group name: use 1 to 128 characters "
                                            "of a-z A-Z 0-9 . _ -, not beginning with a dot"});
-  auto update = settings_of<policy_update>(request.policy);
+  if (const auto why = bad_further_setting(request.policy))
+    return reply.refuse(*why);
+  auto update = with_group_settings(policy_update{}, request.policy);
   update.keep_filter = request.keep_filter;
   update.only_if_default = request.only_if_default;
   if (const auto why = bad_update(update))
     return reply.refuse(*why);
   // A leader of release 0.3.0 would not see it.
-  if (update.claims_nothing == true && !reply.node().has_version(cluster_version_0_4))
-    return reply.refuse(needs_version(cluster_version_0_4, "a group that claims nothing"));
+  if (const auto name = newer_group_setting(update);
+      !name.empty() && !reply.node().has_version(cluster_version_0_4))
+    return reply.refuse(needs_version(cluster_version_0_4, "the group setting " + name));
   at_every_leader(
       request.topic, reply,
       [group = request.group, update, reply](const partition_leader_actor& leader,
@@ -109,7 +88,7 @@ call_terms terms(const model::set_group_settings_request& request, const admin_c
   const auto& plain = request.plain;
   auto made = setting_group(plain, caller);
   policy_change passive{};
-  passive.claims_nothing = true;
+  passive.further["claims_nothing"] = "true";
   if (plain.policy == passive && !caller.may({need::kind::manage, plain.topic}))
     made.needs = {{need::kind::consume, plain.topic, plain.group}};
   return made;
@@ -143,7 +122,7 @@ void serve(const model::list_groups_request& request,
       for (const auto& view : partition.groups) {
         auto& group = by_name[view.group];
         group.name = view.group;
-        group.policy = settings_of<policy_change>(view.policy);
+        group.policy = with_group_settings(policy_change{}, view.policy);
         group.partitions.push_back(to_model(view, partition.number));
       }
     std::vector<group_info> all;

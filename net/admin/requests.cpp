@@ -4,6 +4,7 @@
 #include "config/amounts.hpp"
 #include "net/admin/setting_arguments.hpp"
 #include "net/admin/users.hpp"
+#include "storage/model/group_settings.hpp"
 
 #include <algorithm>
 
@@ -38,38 +39,31 @@ value_parser choice_parser(std::optional<Enum>& choice, std::span<const std::str
   };
 }
 
-argument_list queue_arguments(policy_change& r) {
+/// For a setting that has a member in `policy_change`.
+template <class Value>
+argument member_argument(const setting_row& row, std::optional<Value>& to) {
   using enum value_type;
-  return {{"fail_for", duration,
-           "After its attempts, retry a message until it has failed for this long; 0 is off",
-           &r.fail_for},
-          argument{"max_length", position, "Most messages that may wait in each partition, or none"}
-              .parsed_by(length_limit_parser(r.max_length, parse_count), "a whole number, or none")
-              .as_option("--max-length", "N"),
-          argument{"max_bytes", position,
-                   "Most bytes of bodies that may wait in each partition, or none"}
-              .parsed_by(length_limit_parser(r.max_bytes, parse_size),
-                         "a size such as 500000 or 2GiB, or none")
-              .as_option("--max-bytes", "SIZE"),
-          argument{"overflow", text,
-                   "At a limit: refuse new messages, dead-letter the oldest, or "
-                   "refuse-and-dead-letter the new ones"}
-              .parsed_by(choice_parser(r.overflow, overflow_mode_names),
-                         "refuse, dead-letter or refuse-and-dead-letter")
-              .as_option("--overflow", "MODE"),
-          argument{"priorities", count, "Deliver higher priorities first, up to this one; 0 is off",
-                   &r.priorities}
-              .within({0, priority_max}),
-          {"single_active", flag, "Deliver each partition's messages to one consumer at a time",
-           &r.single_active},
-          argument{"kind", text,
-                   "Who may consume: offsets (Kafka's clients, which set this themselves) or "
-                   "leases (all others)"}
-              .parsed_by(choice_parser(r.kind, group_kind_names), "leases or offsets")
-              .as_option("--kind", "KIND"),
-          {"claims_nothing", flag,
-           "Keep what this group settles for a later group, as if it had not read",
-           &r.claims_nothing}};
+  if constexpr (std::is_same_v<Value, milliseconds>) {
+    return {row.name, duration, row.sentence, &to};
+  } else if constexpr (std::is_same_v<Value, bool>) {
+    return {row.name, flag, row.sentence, &to};
+  } else if constexpr (std::is_same_v<Value, std::string>) {
+    return {row.name, text, row.sentence, &to};
+  } else if constexpr (std::is_same_v<Value, overflow_mode>) {
+    return argument{row.name, text, row.sentence}.parsed_by(
+        choice_parser(to, overflow_mode_names), "refuse, dead-letter or refuse-and-dead-letter");
+  } else if constexpr (std::is_same_v<Value, group_kind>) {
+    return argument{row.name, text, row.sentence}.parsed_by(choice_parser(to, group_kind_names),
+                                                            "leases or offsets");
+  } else if constexpr (std::is_same_v<Value, std::uint64_t>) {
+    const bool is_size = row.type == setting_type::size;
+    return argument{row.name, position, row.sentence}.parsed_by(
+        length_limit_parser(to, is_size ? parse_size : parse_count),
+        is_size ? "a size such as 500000 or 2GiB, or none" : "a whole number, or none");
+  } else {
+    return argument{row.name, std::is_integral_v<Value> ? count : real, row.sentence, &to}.within(
+        {static_cast<std::uint64_t>(row.low), static_cast<std::uint64_t>(row.high)});
+  }
 }
 
 argument replicas_argument(std::uint32_t& replicas, std::string_view description) {
@@ -196,31 +190,22 @@ argument from_argument(std::string& from) {
 }
 
 argument_list set_group_arguments(group_request& request) {
-  using enum value_type;
-  auto& r = request.policy;
-  const argument_list delivery{
-      {"lease", duration, "Time within which a consumer must acknowledge a message", &r.lease},
-      argument{"attempts", count, "Delivery attempts before a message becomes a dead letter",
-               &r.attempts_max}
-          .within({1, 1'000'000}),
-      {"delay", duration, "Delay before the first retry", &r.delay},
-      argument{"factor", real, "Factor by which the delay grows with each retry", &r.factor}.within(
-          {1, 100}),
-      {"max_delay", duration, "Maximum delay between retries", &r.delay_max},
-      argument{"jitter", real, "Random fraction of the delay", &r.jitter}.within({0, 1}),
-      from_argument(request.from),
-      {"ordered", flag, "Deliver each key's messages in order, one at a time, to one consumer",
-       &r.ordered},
-      tags_argument(request.filter.tags),
-      argument{"filter", text,
-               "Deliver only messages that match this SQL92 expression over headers, KEY and TAGS",
-               &request.filter.expression}
-          .as_option("--filter", "EXPRESSION"),
-      {"expires", duration,
-       "Delete the group, with its unread messages and dead letters, after this long without a "
-       "consumer; 0 is never",
-       &r.expires}};
-  return delivery + queue_arguments(r);
+  argument_list all;
+  for_each_group_setting([&]<class Setting>(const Setting& setting) {
+    if (setting.row.name == "ordered")
+      all.push_back(from_argument(request.from));
+    if constexpr (!Setting::template is_member_of<policy_change>) {
+      all.push_back(setting_arguments({&setting.row, 1}, request.policy.further).front());
+    } else if constexpr (std::is_same_v<typename Setting::value, std::string>) { // the filter
+      all.push_back(tags_argument(request.filter.tags));
+      all.push_back(member_argument(setting.row, request.filter.expression));
+    } else {
+      all.push_back(member_argument(setting.row, setting.member(request.policy)));
+    }
+    if (!setting.terms.placeholder.empty())
+      all.back().placeholder = setting.terms.placeholder;
+  });
+  return all;
 }
 
 policy_change policy_of(const group_request& request) {

@@ -1,6 +1,8 @@
 // The administrative calls that are one request, or nearly.
 #include "net/client/ask.hpp"
 
+#include "storage/model/group_settings.hpp"
+
 #include <utility>
 
 namespace waybill {
@@ -12,9 +14,11 @@ constexpr int audits_begun_max = 5;
 
 /// `setGroup` would pass over these.
 bool needs_configure_group(const policy_change& change) {
-  return change.filter || change.expires || change.max_length || change.max_bytes ||
-         change.overflow || change.priorities || change.single_active || change.fail_for ||
-         change.kind || change.claims_nothing;
+  bool is_needed = !change.further.empty();
+  for_each_group_setting([&](const auto& setting) {
+    is_needed = is_needed || (!setting.terms.is_basic && setting.in(change).has_value());
+  });
+  return is_needed;
 }
 
 /// The contract reads negative values as "unchanged", so such a mistake would pass in silence.
@@ -93,11 +97,13 @@ void check_policy(const policy_change& change) {
     refuse("the highest priority must be from 0 (none) to 255");
   if (change.fail_for && change.fail_for->count() < 0)
     refuse("a group's fail-for must not be negative");
+  if (const auto why = bad_further_setting(change))
+    throw client_error{*why};
 }
 
 void configure_group(admin_api& api, const model::configure_group_request& request) {
   check_policy(request.policy);
-  if (request.policy.claims_nothing == true)
+  if (!newer_group_setting(request.policy).empty())
     ask(api, model::set_group_settings_request{request});
   else
     ask(api, request);

@@ -1,12 +1,20 @@
 // The tables of groups, and of the calls about them.
 #include "net/model/call_table.hpp"
 
+#include "storage/model/group_settings.hpp"
+
 namespace waybill {
 
 namespace {
 
 bool has_skipped(const group_partition_info& partition) { return partition.skipped > 0; }
 bool holds_messages(const holding_consumer& consumer) { return consumer.held > 0; }
+
+template <auto Member>
+std::remove_cvref_t<std::invoke_result_t<decltype(Member), group_policy>>
+further_setting(const policy_change& policy) {
+  return with_group_settings(group_policy{}, policy).*Member;
+}
 
 } // namespace
 
@@ -40,8 +48,9 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(kind, "kind", "kind",
                       "Kafka's consumers commit offsets; all others settle leases")
             .one_of("leases offsets"),
-        WAYBILL_FIELD(claims_nothing, "claimsNothing", "claims_nothing",
-                      "What it settles stays for a later group"),
+        WAYBILL_WIRE(further, "further").sent_with("name value"),
+        model::computed<further_setting<&group_policy::claims_nothing>>(
+            "claims_nothing", "What it settles stays for a later group"),
     });
 
 WAYBILL_TABLE(

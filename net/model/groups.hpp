@@ -3,6 +3,7 @@
 
 #include "storage/model/types.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -38,8 +39,9 @@ struct policy_change {
   std::optional<milliseconds> fail_for{};
   /// Kafka's clients turn a group to `offsets`. Other consumers need `leases`.
   std::optional<group_kind> kind{};
-  /// What the group settles stays for a later group, as if it had not read.
-  std::optional<bool> claims_nothing{};
+  /// The other settings, by their names in definitions: `claims_nothing`. The values are `true`,
+  /// `false`, or whole numbers; durations are in milliseconds.
+  std::map<std::string, std::string> further{};
   friend bool operator==(const policy_change&, const policy_change&) = default;
 };
 struct group_partition_info {

@@ -8,6 +8,7 @@
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "actors/rules/filter/expression.hpp"
+#include "storage/model/group_settings.hpp"
 #include "storage/model/stream_groups.hpp"
 
 #include <algorithm>
@@ -25,31 +26,11 @@ group_policy default_policy(const delivery_limits& limits) {
           .jitter = limits.jitter};
 }
 
-void change_limit(std::optional<std::uint64_t>& limit, std::optional<std::uint64_t> change) {
-  if (change >= no_length_limit)
-    limit.reset();
-  else if (change)
-    limit = change;
-}
-
-group_policy changed_policy(group_policy p, const policy_update& change) {
-  p.lease = change.lease.value_or(p.lease);
-  p.attempts_max = change.attempts_max.value_or(p.attempts_max);
-  p.delay = change.delay.value_or(p.delay);
-  p.factor = change.factor.value_or(p.factor);
-  p.delay_max = change.delay_max.value_or(p.delay_max);
-  p.jitter = change.jitter.value_or(p.jitter);
-  p.ordered = change.ordered.value_or(p.ordered);
-  p.filter = change.filter.value_or(p.filter);
-  p.expires = change.expires.value_or(p.expires);
-  change_limit(p.max_length, change.max_length);
-  change_limit(p.max_bytes, change.max_bytes);
-  p.overflow = change.overflow.value_or(p.overflow);
-  p.priorities = change.priorities.value_or(p.priorities);
-  p.single_active = change.single_active.value_or(p.single_active);
-  p.fail_for = change.fail_for.value_or(p.fail_for);
-  p.claims_nothing = change.claims_nothing.value_or(p.claims_nothing);
-  p.kind = change.kind.value_or(p.kind);
+group_policy changed_policy(const group_policy& before, const policy_update& change) {
+  auto p = with_group_settings(before, change);
+  for (auto* const limit : {&p.max_length, &p.max_bytes})
+    if (*limit >= no_length_limit)
+      limit->reset();
   return p;
 }
 

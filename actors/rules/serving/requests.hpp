@@ -217,7 +217,7 @@ struct policy_update {
   std::optional<group_kind> kind{};
   bool only_if_default = false; ///< a group whose policy somebody has set stays as it is
   std::uint32_t routed_by = 0;  ///< the partitions that get this request; 0: it is for this one
-  std::optional<bool> claims_nothing{};
+  std::map<std::string, std::string> further{}; ///< see `group_setting_rows`
 };
 
 /// Where a group goes on reading.

@@ -224,14 +224,14 @@ private:
   /// Before cluster version 12 no group can claim nothing.
   static void claim_nothing(const copying::job& j) {
     policy_change policy{};
-    policy.claims_nothing = true;
+    policy.further["claims_nothing"] = "true";
     try {
       j.source.set_group(j.from.name, j.group, policy);
     } catch (const client_error& e) {
       // A change needs every partition's leader, but a copy that resumes does not.
       if (e.code() != ec::version_unsupported &&
           (is_new_group(j.source, j.from.name, j.group) ||
-           find_group(j.source, j.from.name, j.group).policy.claims_nothing != true))
+           find_group(j.source, j.from.name, j.group).policy.further["claims_nothing"] != "true"))
         throw;
     }
   }

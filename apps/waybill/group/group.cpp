@@ -10,6 +10,7 @@
 #include "config/wrap.hpp"
 #include "net/admin/requests.hpp"
 #include "storage/amqp/names.hpp"
+#include "storage/model/group_settings.hpp"
 
 #include <algorithm>
 
@@ -46,10 +47,8 @@ sums sum_of(const group_info& group) {
   return all;
 }
 
-std::string queueing_text(const policy_change& p) {
+std::string limits_text(const policy_change& p) {
   std::string text;
-  if (p.fail_for > milliseconds{0})
-    text += ", retried until it has failed for " + to_string(*p.fail_for);
   if (p.max_length)
     text += ", at most " + counted(*p.max_length, "message");
   if (p.max_bytes)
@@ -57,10 +56,40 @@ std::string queueing_text(const policy_change& p) {
   if ((p.max_length || p.max_bytes) && p.overflow)
     text += " (overflow: " +
             std::string{overflow_mode_names.at(static_cast<std::size_t>(*p.overflow))} + ")";
-  if (p.priorities > 0u)
-    text += ", priorities up to " + std::to_string(*p.priorities);
-  return text + (p.single_active.value_or(false) ? ", single active consumer" : "") +
-         (p.claims_nothing.value_or(false) ? ", claims nothing" : "");
+  return text;
+}
+
+std::string unusual_text(const policy_change& p) {
+  std::string text;
+  for_each_group_setting([&]<class Setting>(const Setting& setting) {
+    using value = typename Setting::value;
+    if (setting.row.name == "overflow")
+      text += limits_text(p);
+    if (setting.terms.phrase.empty() || !setting.is_unusual_in(p))
+      return;
+    text.append(", ").append(setting.terms.phrase);
+    if constexpr (std::is_same_v<value, milliseconds>)
+      text += to_string(setting.in(p).value_or(value{}));
+    else if constexpr (std::is_integral_v<value> && !std::is_same_v<value, bool>)
+      text += std::to_string(setting.in(p).value_or(0U));
+  });
+  return text;
+}
+
+/// `--no-NAME`, for each flag that `further` carries.
+void add_negated_flags(command_spec& command, const std::shared_ptr<group_settings>& s) {
+  for_each_group_setting([&]<class Setting>(const Setting& setting) {
+    if constexpr (!Setting::template is_member_of<policy_change> &&
+                  std::is_same_v<typename Setting::value, bool>) {
+      std::string name{setting.row.name};
+      std::ranges::replace(name, '_', '-');
+      command
+          .add_flag_callback(
+              "--no-" + name, [s, &setting] { setting.set(s->policy, false); },
+              "Turn --" + name + " off")
+          ->excludes("--" + name);
+    }
+  });
 }
 
 std::string policy_text(const policy_change& p) {
@@ -75,8 +104,7 @@ std::string policy_text(const policy_change& p) {
          to_string(p.delay.value_or(milliseconds{0})) + " growing by factor " +
          fixed(p.factor.value_or(0), 2) + " up to " +
          to_string(p.delay_max.value_or(milliseconds{0})) + ", " +
-         fixed(100 * p.jitter.value_or(0), 0) + "% random jitter" +
-         (p.ordered.value_or(false) ? ", ordered by key" : "") + queueing_text(p) + expiry;
+         fixed(100 * p.jitter.value_or(0), 0) + "% random jitter" + unusual_text(p) + expiry;
 }
 
 /// On a line of its own, unbroken, so that it can be copied. Empty: the group has no filter.
@@ -311,11 +339,7 @@ void add_set_command(command_spec& group, context& c, const std::shared_ptr<grou
   add_names(*change, c, *s);
   add_arguments(*change, set_group_arguments(*s));
   change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes("--ordered");
-  change
-      ->add_flag_callback(
-          "--no-claims-nothing", [s] { s->policy.claims_nothing = false; },
-          "Let go of what this group settles, as usual")
-      ->excludes("--claims-nothing");
+  add_negated_flags(*change, s);
   change->add_flag("--no-filter", s->no_filter, "Remove the filter")
       ->excludes("--tag")
       ->excludes("--filter");

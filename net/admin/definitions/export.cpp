@@ -7,6 +7,7 @@
 #include "net/admin/definitions/rabbitmq.hpp"
 #include "storage/amqp/field_table.hpp"
 #include "storage/amqp/names.hpp"
+#include "storage/model/group_settings.hpp"
 #include "storage/model/transaction_records.hpp"
 
 namespace waybill::admin {
@@ -42,8 +43,16 @@ void add_topic(definitions& to, const topic_info& topic, const cluster_state& st
       to.groups.push_back({topic.name, name, {policy, {}}});
 }
 
-json duration_json(const std::optional<milliseconds>& value) {
-  return told_span(value.value_or(milliseconds{0}));
+template <class Value>
+json group_value_json(const Value& value) {
+  if constexpr (std::is_same_v<Value, milliseconds>)
+    return told_span(value);
+  else if constexpr (std::is_same_v<Value, overflow_mode>)
+    return std::string{overflow_mode_names.at(static_cast<std::size_t>(value))};
+  else if constexpr (std::is_same_v<Value, group_kind>)
+    return std::string{group_kind_names.at(static_cast<std::size_t>(value))};
+  else
+    return value;
 }
 
 json setting_json(const setting_row& row, const std::string& text) {
@@ -83,36 +92,12 @@ json definition_json(const topic_definition& topic) {
 
 json definition_json(const group_definition& group) {
   const auto& policy = group.request.policy;
-  json object{{"topic", group.topic},
-              {"group", group.name},
-              {"lease", duration_json(policy.lease)},
-              {"attempts", policy.attempts_max.value_or(0)},
-              {"delay", duration_json(policy.delay)},
-              {"factor", policy.factor.value_or(0)},
-              {"max_delay", duration_json(policy.delay_max)},
-              {"jitter", policy.jitter.value_or(0)},
-              {"ordered", policy.ordered.value_or(false)}};
-  if (!policy.filter.value_or("").empty())
-    object["filter"] = *policy.filter;
-  if (policy.expires > milliseconds{0})
-    object["expires"] = duration_json(policy.expires);
-  if (policy.fail_for > milliseconds{0})
-    object["fail_for"] = duration_json(policy.fail_for);
-  if (policy.max_length.value_or(no_length_limit) != no_length_limit)
-    object["max_length"] = *policy.max_length;
-  if (policy.max_bytes.value_or(no_length_limit) != no_length_limit)
-    object["max_bytes"] = *policy.max_bytes;
-  if (policy.overflow > overflow_mode::refuse)
-    object["overflow"] =
-        std::string{overflow_mode_names.at(static_cast<std::size_t>(*policy.overflow))};
-  if (policy.priorities > 0u)
-    object["priorities"] = *policy.priorities;
-  if (policy.single_active.value_or(false))
-    object["single_active"] = true;
-  if (policy.kind == group_kind::offsets)
-    object["kind"] = "offsets";
-  if (policy.claims_nothing.value_or(false))
-    object["claims_nothing"] = true;
+  json object{{"topic", group.topic}, {"group", group.name}};
+  for_each_group_setting([&]<class Setting>(const Setting& setting) {
+    if (setting.terms.is_basic || setting.is_unusual_in(policy))
+      object[std::string{setting.row.name}] =
+          group_value_json(setting.in(policy).value_or(typename Setting::value{}));
+  });
   return object;
 }
 

@@ -9,6 +9,7 @@
 #include "net/admin/definitions/plan_amqp.hpp"
 #include "net/admin/text.hpp"
 #include "storage/amqp/arguments.hpp"
+#include "storage/model/group_settings.hpp"
 
 #include <algorithm>
 
@@ -173,27 +174,15 @@ std::optional<std::string> policy_objection(const policy_change& wanted, const p
 planned_change group_update(group_definition wanted, const policy_change& now) {
   planned_change change{"update", "group", name_of(wanted)};
   auto& policy = wanted.request.policy;
-  compare("lease", policy.lease, now.lease, change.details);
-  compare("attempts", policy.attempts_max, now.attempts_max, change.details);
-  compare("delay", policy.delay, now.delay, change.details);
-  compare("factor", policy.factor, now.factor, change.details);
-  compare("max_delay", policy.delay_max, now.delay_max, change.details);
-  compare("jitter", policy.jitter, now.jitter, change.details);
-  compare("ordered", policy.ordered, now.ordered, change.details);
-  compare("filter", policy.filter, {now.filter.value_or("")}, change.details);
-  compare("expires", policy.expires, {now.expires.value_or(milliseconds{0})}, change.details);
-  compare("fail_for", policy.fail_for, {now.fail_for.value_or(milliseconds{0})}, change.details);
-  compare("max_length", policy.max_length, {now.max_length.value_or(no_length_limit)},
-          change.details);
-  compare("max_bytes", policy.max_bytes, {now.max_bytes.value_or(no_length_limit)}, change.details);
-  compare("overflow", policy.overflow, {now.overflow.value_or(overflow_mode::refuse)},
-          change.details);
-  compare("priorities", policy.priorities, {now.priorities.value_or(0)}, change.details);
-  compare("single_active", policy.single_active, {now.single_active.value_or(false)},
-          change.details);
-  compare("kind", policy.kind, {now.kind.value_or(group_kind::leases)}, change.details);
-  compare("claims_nothing", policy.claims_nothing, {now.claims_nothing.value_or(false)},
-          change.details);
+  for_each_group_setting([&](const auto& setting) {
+    auto value = setting.in(policy);
+    auto before = setting.in(now);
+    if (!before && !setting.terms.is_basic)
+      before = setting.usual();
+    compare(std::string{setting.row.name}, value, before, change.details);
+    if (!value)
+      setting.unset(policy);
+  });
   change.can_drop_messages =
       !policy.filter.value_or("").empty() || is_tighter(policy.expires, now.expires);
   change.request = std::move(wanted);

@@ -74,6 +74,22 @@ function ChangeFilter(props: Place & { filter: string; changed: (trial?: Schema[
   );
 }
 
+const worded = (
+  "lease_ms attempts delay_ms factor max_delay_ms jitter ordered filter expires_ms max_length max_bytes overflow " +
+  "priorities single_active fail_for_ms kind"
+).split(" ");
+
+/** The settings that this screen has no words of its own for. */
+const further = (policy: Schema["GroupPolicy"]) =>
+  Object.entries<unknown>(policy)
+    .filter(([key]) => !worded.includes(key))
+    .map(([key, value]) => {
+      const name = key.replace(/_ms$/, "");
+      const label = name.charAt(0).toUpperCase() + name.slice(1).replace(/_/g, " ");
+      const shown = !!value && (typeof value !== "number" ? "on" : name === key ? number(value) : span(value));
+      return { name, label, shown, isFlag: typeof value === "boolean" };
+    });
+
 function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPolicy"] }) {
   const { filter, expires_ms, max_length, max_bytes, fail_for_ms } = policy;
   const limits = [max_length != null && counted(max_length, "message"), max_bytes != null && size(max_bytes)];
@@ -87,7 +103,6 @@ function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPo
         "Length limit": limits.some(Boolean) && `${limits.filter(Boolean).join(" or ")}; then ${policy.overflow}`,
         Priorities: !!policy.priorities && `up to ${policy.priorities}`,
         "Active consumers": policy.single_active && "one for each partition",
-        "What it settles": policy.claims_nothing && "stays for a later group",
         Ordering: policy.ordered ? "by key" : "none",
         Filter: filter ? (
           <a href={linkTo("messages", { topic, filter })}>
@@ -97,6 +112,7 @@ function PolicyFacts({ topic, policy }: { topic: string; policy: Schema["GroupPo
           "none"
         ),
         Expires: expires_ms ? `after ${span(expires_ms)} without a consumer` : "never",
+        ...Object.fromEntries(further(policy).map(({ label, shown }) => [label, shown] as const)),
       }}
     />
   );
@@ -115,7 +131,9 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
   const [round, setRound] = useState(0);
   const [trial, setTrial] = useState<Schema["FilterTrial"]>();
   const known = useAsked(at("/v1/topics/{topic}/groups/{group}", { topic, group }), { round });
-  const change = async ({ attempts, priorities, active, claims, ...rest }: Entered) => {
+  const others = known.data ? further(known.data.policy) : [];
+  const change = async ({ attempts, priorities, active, ...rest }: Entered) => {
+    const flags = others.filter(({ name, isFlag }) => isFlag && rest[name]);
     await send(
       "patch",
       "/v1/topics/{topic}/groups/{group}",
@@ -124,8 +142,8 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
         attempts: numberIn(attempts),
         priorities: numberIn(priorities),
         single_active: active ? active === "one" : undefined,
-        claims_nothing: claims ? claims === "on" : undefined,
         ...rest,
+        ...Object.fromEntries(flags.map(({ name }) => [name, rest[name] === "on"] as const)),
       },
     );
     setRound(round + 1);
@@ -150,7 +168,13 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
       <Field label="Highest priority" name="priorities" type="number" min={0} max={255} placeholder="0 is off" />
       <SelectField label="Active consumers in a partition" name="active" of={["", "all", "one"]} />
       <Field label="Delete the group after this long without a consumer" name="expires" placeholder="1h; 0 is never" />
-      <SelectField label="Keep what it settles for a later group" name="claims" of={["", "on", "off"]} />
+      {others.map(({ name, label, isFlag }) =>
+        isFlag ? (
+          <SelectField key={name} label={label} name={name} of={["", "on", "off"]} />
+        ) : (
+          <Field key={name} label={label} name={name} />
+        ),
+      )}
       <SelectField label="Kind (offsets for Kafka’s consumers)" name="kind" of={["", "leases", "offsets"]} />
     </Action>
   );
