@@ -1,12 +1,20 @@
 // The tables of groups, and of the calls about them.
 #include "net/model/call_table.hpp"
 
+#include "storage/model/group_settings.hpp"
+
 namespace waybill {
 
 namespace {
 
 bool has_skipped(const group_partition_info& partition) { return partition.skipped > 0; }
 bool holds_messages(const holding_consumer& consumer) { return consumer.held > 0; }
+
+template <auto Member>
+std::remove_cvref_t<std::invoke_result_t<decltype(Member), group_policy>>
+further_setting(const policy_change& policy) {
+  return with_group_settings(group_policy{}, policy).*Member;
+}
 
 } // namespace
 
@@ -40,6 +48,9 @@ WAYBILL_TABLE(
         WAYBILL_FIELD(kind, "kind", "kind",
                       "Kafka's consumers commit offsets; all others settle leases")
             .one_of("leases offsets"),
+        WAYBILL_WIRE(further, "further").sent_with("name value"),
+        model::computed<further_setting<&group_policy::claims_nothing>>(
+            "claims_nothing", "What it settles stays for a later group"),
     });
 
 WAYBILL_TABLE(
@@ -152,6 +163,7 @@ WAYBILL_CALL(configure_group_request, "configureGroup",
                  WAYBILL_WIRE(keep_filter, "keepFilter"),
                  WAYBILL_WIRE(only_if_default, "onlyIfDefault"),
              });
+WAYBILL_CALL(set_group_settings_request, "setGroupSettings", {WAYBILL_WIRE(plain, ".")});
 WAYBILL_CALL(delete_group_request, "deleteGroup",
              {WAYBILL_WIRE(topic, "topic"), WAYBILL_WIRE(group, "group")});
 WAYBILL_CALL(saw_dropped_request, "sawDropped",
