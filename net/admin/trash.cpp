@@ -79,6 +79,9 @@ trash_items chosen_items(admin_api& client, const restore_request& request) {
                       ", and messages of the present one: choose with --item, from `waybill trash "
                       "list " +
                       request.topic + "`."};
+  const auto is_empty = [](const auto& each) { return each.messages + each.dead_letters == 0; };
+  if (!request.how.to.empty() && !std::ranges::all_of(inside, is_empty))
+    std::erase_if(inside, is_empty); // such an item has only its group's settings
   // Who undoes a purge does not want a day of rightly filtered or expired messages as well.
   if (!inside.empty()) {
     const auto first = routine_rank(*std::ranges::min_element(inside, {}, routine_rank));

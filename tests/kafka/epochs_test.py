@@ -206,7 +206,7 @@ def unread(node: Node, topic: str) -> int:
 def a_commit_beyond_the_end_skips_no_later_record(node: Node) -> None:
     produce(node.kafka, "ahead", numbered("old", 10))
     with WireClient(node.kafka) as client:
-        must("the commit succeeds", client.commit("billing", "ahead", 60) == 0)
+        must("a consumer's commit succeeds", client.commit("billing", "ahead", 60, epoch=epoch_of(node.kafka, "ahead")) == 0)
         must("it is returned unchanged", client.position("billing", "ahead").offset == 60)
         for count in 5, 65:
             produce(node.kafka, "ahead", numbered("new", count - unread(node, "ahead")))

@@ -165,6 +165,7 @@ def a_name_belongs_to_its_user(node: Node) -> None:
 
 def a_marker_takes_an_offset_and_reaches_nobody(node: Node) -> None:
     create_topic(node.kafka, "marked")
+    node.waybill.call("topic", "set", "marked", "--keep", "7d")  # for the late group
     node.waybill.call("group", "set", "marked", "early", "--ordered")
     producer = initialised(node, "marked")
     for value in "first", "aborted", "second":

@@ -223,10 +223,8 @@ class Topic:
             message.in_turn = False
 
     def copy_without_claim(self) -> None:
-        """The copy leaves the backlog, but a new group does not get from the trash what any group has received."""
+        """The copy leaves the backlog."""
         self.has_outsiders = True
-        self.unread.excuse(ACKED, {number for group in self.groups.values() for number, debt in group.debts.items()
-                                   if FILTER in debt.excuses})
 
     def replay(self, from_trash: bool = False) -> None:
         """Messages may come again from now on, and out of turn."""

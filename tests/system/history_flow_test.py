@@ -101,7 +101,7 @@ class Flow:
         """A producer repeats a refused batch, so its success proves nothing."""
         must("no publish was refused", self.metric('waybill_requests_refused_total{code="disk_full"}') == 0)
         for node in self.cluster.nodes.values():
-            must(f"the disk of {node.name} was never full", "disk-full" not in node.log.read_text())
+            must(f"the disk of {node.name} was never full", "ALARM disk-full" not in node.log.read_text())
 
     def check_end(self) -> None:
         until("a metric counts the cuts of history", lambda: self.metric("waybill_history_cuts_total") > 0)

@@ -187,6 +187,8 @@ offset_set groups_state::content::out_of_reach_for_new_group() const {
     const auto& [name, each] = *at;
     if (each.policy().claims_nothing)
       continue;
+    if (each.policy().claims_nothing)
+      continue;
     auto received = common(only_in_trash, each.settled().inside({each.start_offset(), next}));
     for (auto [item, end] = discarded.equal_range(name); item != end && !received.empty(); ++item)
       received = without(received, item->second->ranges());
@@ -209,6 +211,11 @@ void groups_state::content::reopened(group& g, const std::vector<offset_range>& 
     revive_times(range);
     history.restore(range);
     history.unsettle(range.first);
+  }
+  // What returns from the trash, or was only promised, is history once it is settled again.
+  if (const auto from = history.from(); from && !without(messages, history.ranges(next)).empty()) {
+    history.begin(settled_for_good(), next);
+    history.advance(std::max(std::min(*from, messages.front().first), dropped_below));
   }
   if (listener != nullptr)
     listener->reopened(g, messages);

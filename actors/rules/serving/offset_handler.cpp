@@ -18,6 +18,15 @@ policy_update change_to_offsets(std::uint32_t routed_by = 0) {
   return change;
 }
 
+/// For an offset beyond the end. A tool that sets one before the records are copied means it.
+bool may_be_of_lost_log(const desk_context& context, const offset_request& commit) {
+  const auto& terms = context.lead().terms();
+  const auto position = position_of(context.groups(), commit.group);
+  return commit.log != 0 || commit.leader_epoch >= 0 || commit.fence == fence_of_transaction ||
+         terms.restored.at != wall_time{} ||
+         (terms.is_clustered && terms.record.forced != epoch{}) || position.leader_epoch < -1;
+}
+
 } // namespace
 
 void offset_handler::handle(const offset_request& request, const answer_to<offset_result>& answer) {
@@ -44,6 +53,8 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
   // A replaced leader may not know the first commit, and its answer would reset the position.
   if (request.what == kind::read)
     return context_.confirm_leadership(report);
+  if (request.what != kind::ensure)
+    without_members_.erase(request.group);
   if (request.what == kind::detach || request.what == kind::remove)
     return remove(request, report);
   const bool is_new = request.what != kind::commit && !context_.groups().has_group(request.group);
@@ -55,6 +66,8 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
               [this, request, is_new, report](const result<void>& done) {
                 if (done && is_new)
                   fetches_.note_new_group(request.group);
+                if (done && request.what == kind::ensure)
+                  without_members_.insert(request.group);
                 if (done && request.what == kind::commit)
                   commit(request, report);
                 else
@@ -87,7 +100,7 @@ result<void> offset_handler::check_not_native(const std::string& group) const {
 void offset_handler::record_start(const std::string& group, const answer_to<void>& answer) {
   const auto& groups = context_.groups();
   if (position_of(groups, group).offset || commits_appended_.contains(group) ||
-      context_.leases().has_holds(group))
+      without_members_.contains(group) || context_.leases().has_holds(group))
     return answer(check_not_native(group));
   const auto floor =
       std::min(groups.first_unsettled(group, {}), context_.lead().state().next_offset());
@@ -174,11 +187,8 @@ void offset_handler::append_commit(const offset_request& request, const answer_t
   record.metadata = request.metadata;
   record.fence = request.fence;
   record.leader_epoch = std::max(request.leader_epoch, -1);
-  // A consumer's offset may be from a log that was lost. A tool's is meant: it names no log.
-  const bool is_by_consumer =
-      request.log != 0 || request.leader_epoch >= 0 || request.fence == fence_of_transaction ||
-      position_of(context_.groups(), request.group).offset > message_offset{};
-  if (!is_negative(request.offset) && request.offset > lead.log().next_offset() && is_by_consumer)
+  if (!is_negative(request.offset) && request.offset > lead.log().next_offset() &&
+      may_be_of_lost_log(context_, request))
     record.leader_epoch = beyond_the_end(record.leader_epoch);
   const auto own = pending.insert(request.offset);
   context_.append(entry_kind::group, record,

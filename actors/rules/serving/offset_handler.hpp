@@ -37,6 +37,9 @@ private:
   fetch_history& fetches_;
   /// The offsets of the commits that are appended and not applied, by group.
   std::map<std::string, std::multiset<message_offset>> commits_appended_;
+  /// Groups that `ensure` has created, and that have had no members since. Somebody may have
+  /// deleted their position on purpose.
+  std::set<std::string> without_members_;
 };
 
 } // namespace waybill
