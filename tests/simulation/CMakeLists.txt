@@ -19,7 +19,7 @@ waybill_test(simulation_test OPTIMISED SOURCES simulation_test.cpp LIBRARIES way
 set_tests_properties(simulation_test PROPERTIES ENVIRONMENT WAYBILL_HISTORIES_PERCENT=2)
 waybill_test(stories_test SOURCES stories_test.cpp copy_keeper_test.cpp queue_stories_test.cpp
              disk_stories_test.cpp transaction_history_test.cpp transaction_stories_test.cpp topic_history_test.cpp
-             missing_groups_test.cpp
+             missing_groups_test.cpp keeping_stories_test.cpp
              LIBRARIES waybill_topic_simulation)
 waybill_test(simulated_backup_test SOURCES backup_test.cpp LIBRARIES waybill_simulation waybill_shipping)
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 200

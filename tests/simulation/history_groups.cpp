@@ -38,7 +38,7 @@ void history::set_group(hosted_leader& at, std::uint32_t group) {
   draw_limits(s, group, p);
   draw_order(s, p);
   if (s.how.copies && group + 1 == s.how.groups && at.served().context().has_version_0_4())
-    p.claims_nothing = true;
+    p.further["claims_nothing"] = "true";
   if (s.how.filters && !at.rules().state().groups().has_group(group_name(group)))
     p.filter = draw_filter(s.time);
   at.served().groups(at.now()).set(group_name(group), p, [](const result<void>&) {});

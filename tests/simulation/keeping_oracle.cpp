@@ -145,8 +145,10 @@ void keeping_oracle::check_changes(const entry& e, const groups_state& groups, c
       if (!each.policy.claims_nothing)
         log_.spent.remove(range);
   }
-  for (const auto& range : without(now.owed, before.owed))
+  for (const auto& range : without(now.owed, before.owed)) {
     log_.purged.remove(range);
+    log_.lapsed_end = std::min(log_.lapsed_end, range.first);
+  }
 }
 
 // ---- Groups -------------------------------------------------------------------------------------

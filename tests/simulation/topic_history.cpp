@@ -1,6 +1,7 @@
 // The faults of a history, its recovery and restore, and what is demanded after each.
 #include "actors/rules/books/ledger.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
+#include "actors/rules/delivery/trash_list.hpp"
 #include "tests/simulation/topic_clients.hpp"
 #include "tests/simulation/topic_leader.hpp"
 
@@ -209,10 +210,69 @@ void check_new_group(topic_world& w) {
     w.check_table(of.id.number, w.delivered[{replay_group, of.id.number}]);
 }
 
+/// Calls the leader of each partition, and waits until all have succeeded.
+template <class Call>
+void call_each(topic_world& w, Call call) {
+  std::size_t done = 0;
+  for (auto& of : w.cluster.partitions)
+    call(of, of.leader->served(), [&done](const auto& told) {
+      demand(bool{told}, "a person's call is refused");
+      ++done;
+    });
+  w.cluster.pass_until([&] { return done == w.cluster.partitions.size(); },
+                       "a person's call is never answered");
+}
+
+/// Two groups without consumers have a backlog in some partitions. One is deleted and restored.
+void check_twin(topic_world& w, topic_clients& clients) {
+  const std::string twin = "twin";
+  const std::string deleted = "deleted";
+  const auto publish = [&] {
+    clients.publish();
+    w.cluster.pass_until([&clients] { return clients.is_idle(); }, "a call is never answered");
+  };
+  w.cluster.bounds.trash.keep = std::chrono::hours{1};
+  policy_update policy;
+  policy.attempts_max = 7;
+  for (const auto& group : {twin, deleted}) {
+    call_each(w, [&](auto&, auto& served, auto then) {
+      served.groups(w.cluster.now()).set(group, policy, then);
+    });
+    call_each(w, [&](auto&, auto& served, auto then) {
+      served.groups(w.cluster.now())
+          .seek(group, {.where = seek_target::kind::latest, .offset = {}, .for_good = true}, then);
+    });
+  }
+  publish();
+  call_each(w, [&](auto&, auto& served, auto then) {
+    served.groups(w.cluster.now()).discard(deleted, {}, then);
+  });
+  publish();
+  call_each(w, [&](const simulated_partition& of, auto& served, auto then) {
+    const auto& items = of.follower.groups().trash().items();
+    const auto own =
+        std::ranges::find(items, deleted, [](const auto& each) { return each.second.label.group; });
+    if (own == items.end() ||
+        (w.makes(topic_mistake::restore_only_backlogs) && own->second.is_empty()))
+      return then(result<void>{});
+    served.trash(w.cluster.now()).handle({trash_request::kind::restore, {}, own->first}, then);
+  });
+  for (const auto& of : w.cluster.partitions) {
+    const auto& groups = of.follower.groups();
+    const offset_ranges log{{{}, of.follower.next_offset()}};
+    demand(groups.policy_of(deleted) == groups.policy_of(twin) &&
+               unsettled_in(groups, deleted, log) == unsettled_in(groups, twin, log),
+           "a restored group differs from its twin");
+  }
+  w.cluster.saw("restored twins");
+}
+
 /// A reader that takes longer than a tombstone stays may miss it, so no pass runs meanwhile.
 void check_fetches(topic_world& w) {
-  for (auto& of : w.cluster.partitions)
-    of.is_full = true;
+  for (auto& of : w.cluster.partitions) {
+    of.retention.is_in_doubt = true;
+    of.leader->served().retention(w.cluster.now()).set(of.retention);
+  }
   w.cluster.pass(w.cluster.steps(35));
   std::size_t checked = 0;
   for (auto& of : w.cluster.partitions)
@@ -271,6 +331,8 @@ history_outcome run_topic_history(std::uint64_t seed, topic_mistake planted, wor
     check_groups(w);
     w.cluster.pass(w.cluster.steps(60));
     check_new_group(w);
+    if (w.cluster.time.chance(250))
+      check_twin(w, clients);
     check_fetches(w);
     std::ranges::for_each(w.cluster.partitions, check_state);
 

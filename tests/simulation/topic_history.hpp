@@ -26,11 +26,12 @@ enum class topic_mistake : std::uint8_t {
   early_tombstone,
   newest_pieces_first,
   piece_after_void,
-  dropped_by_offsets
+  dropped_by_offsets,
+  restore_only_backlogs
 };
 
 /// By their numbers.
-inline constexpr std::array<std::string_view, 17> topic_mistake_names{"none",
+inline constexpr std::array<std::string_view, 18> topic_mistake_names{"none",
                                                                       "born-before-split",
                                                                       "groups-not-copied",
                                                                       "group-without-count",
@@ -46,7 +47,8 @@ inline constexpr std::array<std::string_view, 17> topic_mistake_names{"none",
                                                                       "early-tombstone",
                                                                       "newest-pieces-first",
                                                                       "piece-after-void",
-                                                                      "dropped-by-offsets"};
+                                                                      "dropped-by-offsets",
+                                                                      "restore-only-backlogs"};
 
 [[nodiscard]] history_outcome run_topic_history(std::uint64_t seed, topic_mistake planted,
                                                 world::telling told = world::telling::nothing);

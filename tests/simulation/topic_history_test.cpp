@@ -16,7 +16,8 @@ TEST_CASE("a topic keeps its order and its table while it grows and is compacted
   }
   for (const auto* const event :
        {"births", "batches routed anew", "closed gates", "pairs in order across partitions",
-        "passes", "void pieces", "tables without a tombstone", "counts raised by a log"})
+        "passes", "void pieces", "tables without a tombstone", "counts raised by a log",
+        "restored twins"})
     CHECK(seen[event] >= 10);
 }
 

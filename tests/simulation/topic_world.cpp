@@ -33,6 +33,7 @@ void topic_world::add_partitions() {
        number < layout.counts.back(); ++number) {
     cluster.partitions.push_back({{topic, number}, replicated_state{cluster.bounds, {}, {}}});
     at(number).retention.keep = std::chrono::hours{1};
+    at(number).retention.history = cluster.steps(100);
     at(number).layout = layout;
   }
 }

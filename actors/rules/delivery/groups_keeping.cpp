@@ -110,6 +110,10 @@ void groups_state::apply(const retention_record& r, groups_listener* listener) {
   me.lowest_needed.reset();
   if (r.history != history_action::cut) {
     me.drop(r, listener);
+    // First, so that what is promised no longer becomes history.
+    if (r.history == history_action::keep &&
+        (!history().from() || r.history_from < history().from()))
+      me.history.begin(me.settled_for_good(), me.next);
     me.keep(r);
   }
   me.keep_history(r);
@@ -157,8 +161,6 @@ void groups_state::content::keep_history(const retention_record& r) {
     return;
   if (r.history == history_action::end)
     return history.end();
-  if (r.history == history_action::keep && (!history.from() || r.history_from < history.from()))
-    history.begin(settled_for_good(), next);
   auto to = std::min(r.history_from, next);
   if (r.history == history_action::keep) // an entry that was under way may have reopened messages
     for (const auto& owed : settled_in_common().outside({message_offset{}, to}))

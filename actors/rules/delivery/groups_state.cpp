@@ -160,17 +160,9 @@ void groups_state::content::create(const group_record& r, groups_listener* liste
   const bool resumes = r.action == group_action::restore && history.from();
   const auto gone = with_unloaded(resumes ? out_of_reach() : out_of_reach_for_new_group());
   settle_for_good();
-  const auto& made = insert(group{r, gone, addressed, next});
-  history.unsettle(made.floor());
+  auto& made = insert(group{r, gone, addressed, next});
   keep_unclaimed(made, waiting);
-  const auto open = made.settled().outside({message_offset{}, next});
-  for (const auto& range : open) {
-    if (!r.policy.claims_nothing)
-      settled_by_all.remove(range); // the trash has kept them, if they were there
-    revive_times(range);
-  }
-  trash.remove_messages([&r](const trash_label& each) { return each.group == r.group; }, open,
-                        {trash_exit::restored, r.discard.at});
+  reopened(made, made.settled().outside({message_offset{}, next}), {.at = r.discard.at}, nullptr);
   if (listener)
     listener->created(made);
   forget_times({message_offset{}, next});

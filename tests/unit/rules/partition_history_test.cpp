@@ -151,4 +151,53 @@ TEST_CASE("a later group starts as if a group that claims nothing had not read",
   CHECK(p.unsettled("h") == ranges{range(80, 100)});
 }
 
+TEST_CASE("history that a group without claims has read stays history", "[history]") {
+  history_state p;
+  auto passive = plain_policy();
+  passive.claims_nothing = true;
+  p.change(group_action::remove, "g");
+  p.groups.apply(group_record{group_action::create, "copy", passive, {}}, nullptr);
+  p.change(group_action::seek, "copy", 0);
+  REQUIRE(p.unsettled("copy") == ranges{range(0, 100)});
+  p.ack("copy", {range(0, GENERATE(30U, 100U))});
+  if (GENERATE(false, true)) {
+    p.change(group_action::remove, "copy");
+    CHECK(p.groups.history_only() == ranges{range(0, 60)});
+  }
+  p.reload();
+  p.change(group_action::create, "h");
+  CHECK(p.unsettled("h") == ranges{range(60, 100)});
+  p.change(group_action::seek, "h", 0);
+  CHECK(p.unsettled("h") == ranges{range(0, 100)});
+}
+
+TEST_CASE("history does not end by age for what an earlier entry has reopened", "[history]") {
+  history_state p;
+  p.change(group_action::seek, "g", 20);
+  p.move_history(history_action::keep, 60);
+  p.ack("g", {range(20, 60)});
+  CHECK(p.groups.history_only() == ranges{range(20, 60)});
+}
+
+TEST_CASE("what returns from the trash becomes history, also behind a cut", "[history]") {
+  history_state p;
+  p.discard(group_action::purge, "g", purge_scope::group, terms_for(discard_cause::purge));
+  p.move_history(history_action::cut, 100);
+  p.change(group_action::restore, "g");
+  p.ack("g", {range(60, 100)});
+  CHECK(p.groups.needed() == ranges{range(60, 100)});
+}
+
+TEST_CASE("history that begins as keeping ends takes the promised messages over", "[history]") {
+  partition_state p;
+  p.groups.apply(retention_record{.dropped_below = {}, .kept_from = at(0), .keeps_unread = true},
+                 nullptr);
+  p.change(group_action::create, "g");
+  p.ack("g", {range(0, 100)});
+  p.groups.apply(
+      retention_record{.dropped_below = {}, .kept_from = {}, .history = history_action::keep},
+      nullptr);
+  CHECK(p.groups.history_only() == ranges{range(0, 100)});
+}
+
 } // namespace waybill::bench
