@@ -36,6 +36,24 @@ bool is_passed_by_reader(const group& g, const discard_request& request) {
           request.cause == group_expired);
 }
 
+/// The seekable messages that only groups which claim nothing have discarded.
+offset_ranges discarded_without_claim(const groups_state::content& all) {
+  std::set<std::string_view> passive;
+  for (const auto& [id, item] : all.trash.items()) {
+    const auto found = all.groups.find(item.label.group);
+    if (found != all.groups.end() ? found->second.policy().claims_nothing
+                                  : item.label.policy && item.label.policy->claims_nothing)
+      passive.insert(item.label.group);
+  }
+  if (passive.empty())
+    return {};
+  auto left = all.trash.seekable().ranges();
+  for (const auto& [id, item] : all.trash.items())
+    if (is_seekable(item.label.terms.cause) && !passive.contains(item.label.group))
+      left = without(left, item.messages.ranges());
+  return left;
+}
+
 } // namespace
 
 // ---- Discarding ---------------------------------------------------------------------------------
@@ -180,6 +198,7 @@ offset_set groups_state::content::out_of_reach_for_new_group() const {
   if (trash.seekable().empty())
     return gone;
   auto only_in_trash = common(trash.seekable().ranges(), settled.ranges());
+  gone.unite(offset_set{common(only_in_trash, discarded_without_claim(*this))});
   std::multimap<std::string_view, const offset_set*> discarded;
   for (const auto& [id, item] : trash.items())
     discarded.emplace(item.label.group, &item.messages);

@@ -79,7 +79,7 @@ TEST_CASE("history stays where its end would free nothing", "[space]") {
   node.add(9, {.firm = 990, .history = 10});
   CHECK(node.cut(1'900) == 0);
   CHECK(node.cut(1'100) == 100);                  // a full disk is worth rewriting the first
-  node.journal.front().bytes += 9'000 * mebibyte; // dead, so the store frees it by itself
+  node.journal.front().bytes += 9'500 * mebibyte; // dead, so the store frees it by itself
   CHECK(node.cut(1'100) == 0);
 }
 
