@@ -109,7 +109,7 @@ void add_storage_flow(keys& to) {
       "keeps none; as much of the newest journal, but at most 1 GiB, is kept for waybill trace.",
       "The oldest history is deleted, as it is when disk space runs low.", none));
   to.push_back(span<g, &m::erase_interval>(
-      "storage.erase-interval", second, 12 * hour,
+      "storage.erase-interval", second, 20 * hour,
       "How often files are rewritten without the messages that were deleted permanently.",
       "Until then their bytes stay on the disk, but no reader gets them.", none));
 }

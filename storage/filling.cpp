@@ -39,7 +39,7 @@ failure no_space_for_history(partition_id partition) {
 /// A little history is let through: a busy partition's checkpoint always has some.
 result<void> store_impl::check_history_fits(filling& which, std::span<const entry> entries) {
   which.excess.reset();
-  if (!is_low(options_.tail_free_min))
+  if (options_.is_restoring || !is_low(options_.tail_free_min)) // a restore has no leader to ask
     return {};
   auto bytes = which.bytes;
   auto messages = which.messages;

@@ -219,7 +219,8 @@ void store_impl::flag_changed(const partition_index& index, const checkpoint& ne
   for (const auto& [number, part] : index.sealed) {
     const index_range entries{part.pages.front().entries.first, part.pages.back().entries.last};
     const offset_range offsets{part.pages.front().offsets.first, part.pages.back().offsets.end};
-    if (!index.checkpointed || entries.last > index.checkpointed->index ||
+    const bool is_unjudged = sealed_.at(number).live_when_kept == UINT64_MAX;
+    if (is_unjudged || !index.checkpointed || entries.last > index.checkpointed->index ||
         count_within(index.needed, offsets) != count_within(next.needed, offsets) ||
         index.needed_pieces.count_in(entries) != pieces.count_in(entries))
       sealed_.at(number).check = true;

@@ -177,8 +177,10 @@ private:
   };
   /// What a sealed generation still holds.
   struct verdict {
-    bool keep = false;        ///< neither dead nor nearly dead
-    bool read_pages = false;  ///< the verdict needed pages to be read
+    bool keep = false;       ///< neither dead nor nearly dead
+    bool read_pages = false; ///< the verdict needed pages to be read
+    /// Dead entries that are not erased count as live: backups and traces may still want them.
+    bool keeps_dead = false;
     std::uint64_t needed = 0; ///< messages that groups need
     std::uint64_t live_bytes = 0;
     std::vector<std::pair<partition_id, table_entry>> live; ///< at most one step's worth
@@ -334,6 +336,8 @@ private:
   void forget(std::uint64_t number, std::map<partition_id, dropped_books> books);
   [[nodiscard]] result<dropped_books> books_without(const partition_index& index,
                                                     const sealed_part& part) const;
+  [[nodiscard]] result<bool> has_newer_copy(const partition_index& index, const sealed_part& part,
+                                            log_index of) const;
 
   /// @returns whether room is about to become free
   [[nodiscard]] result<bool> tidy_segments();

@@ -242,6 +242,8 @@ result<bool> store_impl::drop_or_keep(sealed_generation& generation, std::uint64
 result<store_impl::verdict> store_impl::judge(const sealed_generation& generation,
                                               std::uint64_t live_limit) const {
   verdict found;
+  found.keeps_dead = generation.must_go && pressure_ == disk_pressure::none &&
+                     generation.where->number() >= first_of_tail();
   const auto number = generation.where->number();
   for (const auto& id : generation.partitions) {
     const auto& index = index_of(id);
@@ -283,28 +285,34 @@ result<store_impl::verdict> store_impl::judge(const sealed_generation& generatio
   return found;
 }
 
+result<bool> store_impl::has_newer_copy(const partition_index& index, const sealed_part& part,
+                                        log_index of) const {
+  for (page_view pages{pages_};;) {
+    pages.begin();
+    const bool found = index.has_newer_copy(of, part.where->number(), pages);
+    if (!pages.misses())
+      return found;
+    if (auto loaded = pages.load_missing(); !loaded)
+      return loaded.error();
+  }
+}
+
 result<void> store_impl::judge_page(const partition_index& index, const sealed_part& part,
                                     const page_summary& summary, verdict& so_far) const {
-  if (!index.is_needed(summary.entries, summary.offsets))
+  if (!so_far.keeps_dead && !index.is_needed(summary.entries, summary.offsets))
     return {}; // all of it is dead
   const auto entries = read_whole_page(part, summary);
   if (!entries)
     return entries.error();
   so_far.read_pages = true;
-  page_view pages{pages_};
   for (const auto& e : *entries) {
-    if (index.is_dead(e))
+    if (index.is_dead(e) &&
+        (!so_far.keeps_dead || index.is_erased(e) || index.dropped_at(e.index) != nullptr))
       continue;
-    bool moved = false;
-    for (;;) {
-      pages.begin();
-      moved = index.has_newer_copy(e.index, part.where->number(), pages);
-      if (!pages.misses())
-        break;
-      if (auto loaded = pages.load_missing(); !loaded)
-        return loaded.error();
-    }
-    if (moved)
+    const auto moved = has_newer_copy(index, part, e.index);
+    if (!moved)
+      return moved.error();
+    if (*moved)
       continue;
     if (so_far.live_bytes < step_bytes_max && so_far.live.size() < step_entries_max)
       so_far.live.emplace_back(index.id, e);
@@ -389,8 +397,10 @@ void store_impl::forget(std::uint64_t number, std::map<partition_id, dropped_boo
 result<dropped_books> store_impl::books_without(const partition_index& index,
                                                 const sealed_part& part) const {
   auto books = index.dropped;
+  const bool may_have_moved_dead = sealed_.at(part.where->number()).must_go;
   for (const auto& summary : part.pages) {
-    if (summary.contiguous() && !index.is_needed(summary.entries, summary.offsets) &&
+    if (!may_have_moved_dead && summary.contiguous() &&
+        !index.is_needed(summary.entries, summary.offsets) &&
         !overlaps_dropped(books, summary.entries)) {
       add_dropped(books, {summary.entries, summary.before, summary.after, summary.offsets},
                   summary.messages);
@@ -404,6 +414,13 @@ result<dropped_books> store_impl::books_without(const partition_index& index,
       // already.
       if (!index.is_dead(e) || index.dropped_at(e.index))
         continue;
+      if (may_have_moved_dead && !index.is_erased(e)) {
+        const auto moved = has_newer_copy(index, part, e.index);
+        if (!moved)
+          return moved.error();
+        if (*moved)
+          continue;
+      }
       add_dropped(books, {{e.index, e.index}, e.previous, e.hash, {e.first_offset, end_offset(e)}},
                   e.message_count);
     }

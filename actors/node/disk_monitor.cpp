@@ -79,7 +79,7 @@ void disk_monitor::tick() {
   node_.figures->tell(disk_figures{node_.data->counters(), free_bytes_, node_.pending_bytes});
 }
 
-/// Erasing also drops the dead tail of other partitions, which the release before keeps.
+/// The release before keeps deleted messages in its tail.
 void disk_monitor::erase_if_due() {
   const auto now = now_of(self_).steady;
   if (now < erase_at_ || !node_.has_version(cluster_version_0_4))

@@ -5,17 +5,17 @@ namespace waybill {
 
 namespace {
 
-struct transfer_state {
+struct shown_transfer {
   std::string_view state, to, why;
 };
-WAYBILL_TABLE(transfer_state, "", "",
+WAYBILL_TABLE(shown_transfer, "", "",
               {
                   WAYBILL_JSON(state, "state").one_of("under-way in-doubt"),
                   WAYBILL_JSON(to, "to"),
                   WAYBILL_JSON(why, "why", "Why the transfer is in doubt"),
               });
 
-transfer_state transfer_of(const dead_letter_info& letter) {
+shown_transfer transfer_of(const dead_letter_info& letter) {
   return {letter.transfer, letter.transfer_to, letter.transfer_why};
 }
 bool is_in_transfer(const dead_letter_info& letter) { return !letter.transfer.empty(); }

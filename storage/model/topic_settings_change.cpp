@@ -40,10 +40,18 @@ public:
     if (is_old() &&
         (is_compacted(next_.kafka) || (is_compacted(before_.kafka) && !is_named(topic_keys::keep))))
       next_.retention.keep = next_.retention.age.count() > 0 ? next_.retention.age : keep_for_ever;
+    else if (ends_compaction_alone())
+      next_.retention.keep = next_.retention.age.count() > 0 ? next_.retention.age : keep_for_ever;
     return std::move(next_);
   }
 
 private:
+  /// Nobody has asked to delete the last values, so they stay. Kafka's `delete` policy does ask.
+  [[nodiscard]] bool ends_compaction_alone() const {
+    return from_ == settings_source::native && is_compacted(before_.kafka) &&
+           !is_compacted(next_.kafka) && !is_named(topic_keys::keep) &&
+           !is_named(topic_keys::retention_ms);
+  }
   [[nodiscard]] bool is_old() const { return before_.kafka.form == settings_form::of_0_3; }
   [[nodiscard]] bool is_named(const char* key) const { return given_.contains(key); }
   [[nodiscard]] std::string given(const char* key) const {

@@ -193,6 +193,7 @@ void idle_keys() {
 void skipped_messages() {
   small_house house{{.flags = {"--delivery.skipped-kept=500ms"}}};
   house.admin().create_topic("orders", 1);
+  house.admin().set_kafka_options("orders", {.configs = {{"waybill.history.ms", "0"}}});
   house.admin().set_group("orders", "billing", {});
   const auto ids = house.send("orders", 5);
   const auto seek = [&](seek_to::kind where) {
@@ -209,6 +210,7 @@ void skipped_messages() {
 void skipped_ranges() {
   small_house house{{.flags = {flag("delivery.skipped-ranges-max", 2)}}};
   house.admin().create_topic("orders", 1);
+  house.admin().set_kafka_options("orders", {.configs = {{"waybill.history.ms", "0"}}});
   house.send("orders", 6);
   rpc_peer peer{house.port()};
   peer_consumer from{peer, "orders", "billing", 10};

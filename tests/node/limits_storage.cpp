@@ -200,7 +200,8 @@ void history_bytes() {
 /// On a quiet node no generation would ever be sealed.
 void erase_interval() {
   small_house house{
-      {.flags = {"--storage.erase-interval=1s", "--partitions.checkpoint-interval=20ms"}}};
+      {.flags = {"--storage.erase-interval=1s", "--partitions.checkpoint-interval=20ms"},
+       .others_may_wait = true}};
   add_topic(house);
   auto paused = house.pause_bystander();
   const std::string secret = "an address that must be forgotten";

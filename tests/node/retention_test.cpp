@@ -127,6 +127,7 @@ TEST_CASE("what is kept comes again for the only group, also after a power cut")
   CHECK(read_all(again, "billing", many) == numbers(0, many));
   CHECK(read_all(again, "a-new-one", many) == numbers(0, many));
   CHECK(books_of(again, "billing").reopened == many);
+  again.set_kafka_options("orders", {.configs = {{"waybill.history.ms", "0"}}});
   again.set_topic("orders", {.keep = 0ms});
   REQUIRE(comes_true(20s, [&] {
     const auto reopened = again.seek_group("orders", "billing", 0, {}).reopened;
@@ -175,6 +176,7 @@ TEST_CASE("a seek's unread messages come back after a power cut, though all was 
   node.start();
   client depot{node.server(), quiet()};
   depot.create_topic("orders", 1);
+  depot.set_kafka_options("orders", {.configs = {{"waybill.history.ms", "0"}}});
   publish(depot);
   CHECK(read_all(depot, "billing", 3) == numbers(0, 3));
   const auto told =

@@ -98,7 +98,7 @@ def backup_and_standby_follow_finalize(binaries: pathlib.Path, previous: pathlib
                     ("too old", ("backup", "run", work / "refused")),
                     ("too old", ("restore", "--from-cluster", f"127.0.0.1:{node.port}", "--into", work / "refused-standby")),
                     ("newer release", ("restore", backups, "--into", work / "refused-restore"))):
-                status, said = older.try_call(*command)
+                status, said = older.try_call(*map(str, command))
                 must("the previous command is refused", status == 1 and words in programs.in_one_line(said), said)
     must_serve(binaries, standby, CURRENT.versions)
     must_serve(binaries, restore(binaries, backups, work / "after"), CURRENT.versions)

@@ -114,7 +114,7 @@ def a_group_is_told_what_it_has_missed(cli: CommandLine) -> None:
     must("empty items share a line", len(items(cli, "gaps")) == 3 and listed.count("group-deleted") == 1, listed)
     cli.call("publish", "gaps", lines=NUMBERS)
     take(cli, "gaps", 20, "other")
-    for options in ["--dry-run"], []:
+    for options in ["--dry-run"], list[str]():
         refused(cli, "Group billing cannot get", "trash", "restore", "gaps", "--group", "billing", *options)
     must("the group is back all the same", not items(cli, "gaps"))
     say("a restored group is told what it has missed")

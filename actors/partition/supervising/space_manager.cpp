@@ -113,13 +113,14 @@ void space_manager::look() {
   for (const auto& each : node.data->refused_history())
     cut_history(each.partition, each.history_end);
   if (is_plan_due(disk, trash)) {
-    const auto journal = node.data->usage();
-    const auto plan = plan_space(journal, trash, node.bounds, disk);
-    next_plan_at_ = now.steady + (plan.empty() ? plan_interval : milliseconds{0});
+    auto journal = node.data->usage();
     history_bytes_ = 0;
     for (const auto& generation : journal)
       for (const auto& each : generation.shares)
         history_bytes_ += each.history_bytes;
+    keep_unreachable(journal, trash);
+    const auto plan = plan_space(journal, trash, node.bounds, disk);
+    next_plan_at_ = now.steady + (plan.empty() ? plan_interval : milliseconds{0});
     for (const auto& [partition, end] : plan.cuts)
       cut_history(partition, end);
     evict(plan.evictions, disk, leaving);
@@ -128,6 +129,25 @@ void space_manager::look() {
     if (each.cause != departure_cause::expired)
       count_eviction("the deleted topic " + each.name,
                      usage_of(*std::ranges::find(topics, each.id, &deleted_topic::id)).item.cause);
+}
+
+/// Only a leader can let go, so the plan must find its space elsewhere.
+void space_manager::keep_unreachable(std::vector<generation_usage>& journal,
+                                     std::vector<trash_usage>& trash) {
+  std::erase_if(failed_at_, [now = all_.scope.now().steady](const auto& each) {
+    return each.second + plan_interval <= now;
+  });
+  const auto is_unreachable = [this](partition_id partition) {
+    return all_.leaders.find(partition) == nullptr || failed_at_.contains(partition);
+  };
+  for (auto& generation : journal)
+    for (auto& each : generation.shares)
+      if (is_unreachable(each.partition))
+        each.firm_bytes +=
+            std::exchange(each.history_bytes, 0) + std::exchange(each.trash_bytes, 0);
+  std::erase_if(trash, [&](const trash_usage& each) {
+    return each.item.id != 0 && is_unreachable(each.partition);
+  });
 }
 
 void space_manager::cut_history(partition_id partition, message_offset end) {
@@ -188,10 +208,12 @@ void space_manager::ask(partition_id partition, const trash_request& request,
   ++asking_;
   when_answered<trash_result>(
       all_.scope.self->request(led->leader, space_request_timeout, atom::trash_v, request),
-      [this, then](const result<trash_result>& done) {
+      [this, partition, then](const result<trash_result>& done) {
         --asking_;
         if (done)
           then(*done);
+        else
+          failed_at_[partition] = all_.scope.now().steady;
       });
 }
 

@@ -8,6 +8,7 @@
 #include "actors/rules/delivery/space_planner.hpp"
 #include "actors/rules/replication/deleted_topics.hpp"
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -25,6 +26,7 @@ private:
   [[nodiscard]] disk_space measure_disk();
   [[nodiscard]] bool is_needed_for_publishes() const;
   [[nodiscard]] bool is_plan_due(const disk_space& disk, const std::vector<trash_usage>& trash);
+  void keep_unreachable(std::vector<generation_usage>& journal, std::vector<trash_usage>& trash);
   void cut_history(partition_id partition, message_offset end);
   void note_reach(partition_id partition, milliseconds reach);
   void evict(const std::vector<trash_eviction>& evictions, const disk_space& disk,
@@ -39,7 +41,9 @@ private:
   standing_alarm history_short_;
   milliseconds history_short_until_{};
   std::set<std::pair<partition_id, std::uint64_t>> asked_; ///< items that the last plan evicted
-  std::size_t asking_ = 0;                                 ///< requests under way
+  std::map<partition_id, milliseconds>
+      failed_at_;          ///< the leaders that have lately not done as asked
+  std::size_t asking_ = 0; ///< requests under way
   std::uint64_t evictions_ = 0, cuts_ = 0, history_bytes_ = 0;
   // As of the last look.
   milliseconds looked_at_{}, next_plan_at_{};

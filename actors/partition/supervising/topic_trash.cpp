@@ -21,7 +21,7 @@ constexpr const char* departures_key = "trash/departures";
 topic_deletion with_contents(topic_deletion why, const partition_contents& sum) {
   why.messages = sum.messages;
   why.dead_letters = sum.dead_letters;
-  why.bytes = sum.bytes;
+  why.bytes = std::max<std::uint64_t>(sum.bytes, sum.is_empty ? 0 : 1);
   return why;
 }
 
@@ -120,12 +120,12 @@ void topic_trash::count(const topic_view& topic, const contents_handler& then) {
   const auto count_one =
       after_all(topic.partitions.size(), [sum, then](const result<void>& all) { then(*sum, all); });
   const auto add = [sum, count_one](const result<partition_contents>& held) {
+    sum->is_empty = sum->is_empty && held && held->is_empty;
     if (!held)
       return count_one(held.error());
     sum->messages += held->messages;
     sum->dead_letters += held->dead_letters;
     sum->bytes += held->bytes;
-    sum->is_empty = sum->is_empty && held->is_empty;
     count_one({});
   };
   for (const auto& place : topic.partitions)

@@ -92,7 +92,8 @@ result<log_slice> serve_log(const store& data, partition_id partition, const log
   if (entries->empty())
     return slice;
   slice.end = point_after(entries->back());
-  std::erase_if(*entries, [&data](const entry& each) { return data.is_erased(each); });
+  if (data.format_version() >= 5) // the release before serves them
+    std::erase_if(*entries, [&data](const entry& each) { return data.is_erased(each); });
   if (entries->empty())
     return slice;
   slice.end = point_after(entries->back());

@@ -5,6 +5,7 @@
 #include "apps/waybill/copy/copy_run.hpp"
 #include "net/admin/groups.hpp"
 #include "net/admin/topics.hpp"
+#include "storage/amqp/names.hpp"
 #include "storage/model/compaction.hpp"
 
 #include <algorithm>
@@ -221,8 +222,10 @@ private:
                                                   j.from.name + " " + j.group + " --no-filter`."}};
   }
 
-  /// Before cluster version 12 no group can claim nothing.
+  /// Before cluster version 12 no group can claim nothing. A copy as a queue's group empties it.
   static void claim_nothing(const copying::job& j) {
+    if (j.group == amqp::queue_group)
+      return;
     policy_change policy{};
     policy.further["claims_nothing"] = "true";
     try {

@@ -117,7 +117,7 @@ bool standby::is_live(topic_id id) const {
 bool standby::holds_messages(const known_topic& topic) {
   for (std::uint32_t number = 0; number < topic.record.partitions; ++number) {
     const auto* const state = into_.builder().state({topic.record.id, number});
-    if (!state || held_by({state->snapshot(), state->groups().needed()}) > 0)
+    if (!state || held_by({state->snapshot(), state->groups().owed_or_promised()}) > 0)
       return true;
   }
   return false;

@@ -236,6 +236,12 @@ void target::tidy(replica_builder::which checkpoints) {
   if (const auto written = builder_->write_checkpoints(checkpoints, steady_now());
       !written && written.error().code != ec::disk_full)
     throw client_error{written.error()};
+  if (const auto now = steady_now();
+      data_->format_version() >= 5 &&
+      (!erased_at_ || *erased_at_ + storage_limits{}.erase_interval <= now)) {
+    erased_at_ = now;
+    data_->begin_erasing();
+  }
   for (;;) {
     const auto more = data_->tidy();
     if (!more && more.error().code != ec::disk_full)

@@ -66,6 +66,7 @@ private:
   bool is_at_cut_ = true, is_saved_at_cut_ = true;
   std::unique_ptr<store> data_;
   std::optional<replica_builder> builder_;
+  std::optional<milliseconds> erased_at_;
 };
 
 [[nodiscard]] milliseconds steady_now();

@@ -370,7 +370,7 @@ void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topi
   change
       ->add_flag_callback(
           "--no-compact", [s] { s->settings[topic_keys::compact] = "false"; },
-          "Turn compaction off")
+          "Turn compaction off; the last values stay, as with --keep")
       ->excludes("--compact");
   change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
                  "Example: waybill topic set orders --replicas 3 --retain-age 30d");

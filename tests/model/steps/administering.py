@@ -92,7 +92,7 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
         if not world.command(*words, refusals=(*MISSING, "not_found", "limit_reached", "rejected")):
             if topic.was_compacted:
                 world.command("topic", "set", topic.name, "--no-compact")  # as `rejected` advises
-                topic.keep(topic.has_keep, False)
+                topic.keep(True, False)
             set_group(world, topic, group, "--max-length=none")  # as `limit_reached` advises
             world.command(*words, refusals=(*MISSING, "not_found"))
             topic.groups[group].ordered = False

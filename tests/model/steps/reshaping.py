@@ -34,7 +34,7 @@ def compact(world: World, topic: Topic, wanted: bool = True, catches_up: bool = 
     if not world.command("topic", "set", topic.name, *(["--compact", *EAGER] if wanted else ["--no-compact"])):
         return False
     world.note_dead_letters(topic)
-    topic.keep(topic.has_keep, wanted)
+    topic.keep(topic.has_keep or (topic.is_compacted and not wanted), wanted)
     if not wanted:
         return False
     publish(world, topic, count=3, key="a")

@@ -165,17 +165,10 @@ TEST_CASE("who waits for a long audit hears how far it is, and asks on by its nu
   CHECK(s.ask(0)->books);
 }
 
-TEST_CASE("on a disk that is nearly full no long audit keeps what could be dropped") {
-  const auto groups = GENERATE(100, 1'000); // each is a piece of its own
-  audited_scene s{static_cast<std::size_t>(groups)};
+TEST_CASE("a long audit also runs on a disk that is nearly full, since its pin can be revoked") {
+  audited_scene s{1'000}; // each group is a piece of its own
   s.asker->send(s.copy, atom::tick_v);
-  const auto plenty = s.disk_free.exchange(s.node->bounds.storage.disk_free_min * 2 - 2);
-  const auto said = s.ask(0);
-  if (groups == 100)
-    CHECK(said);
-  else
-    CHECK((!said && said.error().code == ec::limit_reached));
-  s.disk_free = plenty;
+  s.disk_free = s.node->bounds.storage.disk_free_min * 2 - 2;
   CHECK(s.ask(0));
 }
 

@@ -151,7 +151,7 @@ TEST_CASE("the promise on disk comes after the claim has won, and before the fir
   CHECK(s.asked == words{"put", "promise"});
 
   s.release(s.writer);
-  CHECK(s.asked == words{"put", "promise", "append"});
+  CHECK(s.asked == words{"put", "promise", "append", "append"}); // the second begins history
   const auto claimed = s.coordinator.only_proposal().current;
   CHECK(s.node->data->promised(orders) == claimed);
   CHECK(s.node->data->current(orders)->last.written == claimed);

@@ -57,6 +57,12 @@ TEST_CASE("compaction keeps the last values without a stored keep") {
         keep_for_ever);
 }
 
+TEST_CASE("the last values stay when compaction is turned off, unless a keep is named") {
+  const auto table = with(usual_settings(), {{compact, "true"}});
+  CHECK(with(table, {{compact, "false"}}).retention.keep == keep_for_ever);
+  CHECK(with(table, {{compact, "false"}, {topic_keys::keep, "0"}}).retention.keep == 0ms);
+}
+
 TEST_CASE("Kafka's retention waits while the policy is compaction alone") {
   using enum settings_source;
   const auto table = with(usual_settings(), {{policy, "compact"}, {retention_ms, "5"}});
