@@ -28,6 +28,7 @@ public:
     topics();
     transactions();
     compaction();
+    history();
     durations();
     deliveries();
     groups();
@@ -127,6 +128,15 @@ private:
     for (const auto& [labels, u] : sums_.undecided)
       if (u.oldest != wall_time{})
         to_.add(labels, since_1970(u.oldest));
+  }
+
+  void history() {
+    to_.begin("waybill_history_oldest_timestamp_seconds", gauge,
+              "Publish time of the oldest settled message that a seek can reach; absent if there "
+              "is none.");
+    for (const auto& [labels, each] : sums_.history)
+      if (each.oldest != wall_time{})
+        to_.add(labels, since_1970(each.oldest));
   }
 
   void compaction() {

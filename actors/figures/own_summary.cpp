@@ -18,7 +18,8 @@ bool is_same_view(const partition_view& a, const partition_view& b) {
   const auto members = [](const group_view& each) { return tie_members<19>(each); };
   const auto rest = [](const partition_view& v) {
     return std::tie(v.state, v.detail, v.leading, v.first, v.next, v.commit, v.held, v.in_sync,
-                    v.replicas, v.min_in_sync, v.longest_wait, v.transactions, v.compaction);
+                    v.replicas, v.min_in_sync, v.longest_wait, v.transactions, v.compaction,
+                    v.history);
   };
   return rest(a) == rest(b) && std::ranges::equal(a.groups, b.groups, {}, members, members);
 }

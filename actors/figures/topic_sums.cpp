@@ -40,6 +40,7 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
   topic_counters counted;
   undecided_metrics undecided;
   compaction_metrics compaction;
+  history_metrics history;
   group_rows groups;
   for (const auto& each : partitions) {
     if (const auto& view = each.figures->view)
@@ -48,6 +49,8 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
     if (const auto& view = each.figures->view; view && view->compaction.horizon.value > 0)
       compaction += {view->compaction.carried, view->compaction.bytes, view->compaction.removed,
                      view->next.value - view->compaction.horizon.value};
+    if (const auto& view = each.figures->view)
+      history += {view->history.since};
     counted += each.figures->counted;
     for (const auto& [name, figures] : each.figures->groups)
       groups[name] += figures;
@@ -61,6 +64,7 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
   to.topics.push_back({labels, counted});
   to.undecided.push_back({labels, undecided});
   to.compaction.push_back({labels, compaction});
+  to.history.push_back({labels, history});
 }
 
 template <class Figures>
@@ -78,6 +82,11 @@ compaction_metrics& compaction_metrics::operator+=(const compaction_metrics& oth
   bytes += other.bytes;
   removed += other.removed;
   dirty += other.dirty;
+  return *this;
+}
+
+history_metrics& history_metrics::operator+=(const history_metrics& other) noexcept {
+  oldest = earlier_of({oldest, other.oldest});
   return *this;
 }
 
@@ -107,6 +116,7 @@ topic_sums sum_up(const board_view& board, std::uint64_t topics_max) {
     make_one(sums.groups);
     make_one(sums.undecided);
     make_one(sums.compaction);
+    make_one(sums.history);
   }
   return sums;
 }

@@ -28,11 +28,17 @@ struct compaction_metrics {
   compaction_metrics& operator+=(const compaction_metrics& other) noexcept;
 };
 
+struct history_metrics {
+  wall_time oldest{}; ///< the clock's epoch: there is none
+  history_metrics& operator+=(const history_metrics& other) noexcept;
+};
+
 struct topic_sums {
   std::vector<labelled<topic_counters>> topics;
   std::vector<labelled<group_figures>> groups;
   std::vector<labelled<undecided_metrics>> undecided;   ///< by topic
   std::vector<labelled<compaction_metrics>> compaction; ///< likewise
+  std::vector<labelled<history_metrics>> history;
   leader_durations took;
   /// Topics without a row; if any, each kind has one row without labels.
   std::uint64_t left_out = 0;

@@ -20,6 +20,7 @@ result<void> cut_to_listed(chunk& which) {
   if (!plain)
     return plain.error();
   std::vector<std::uint32_t> positions;
+  positions.reserve(which.messages.size());
   for (auto& each : which.messages)
     positions.push_back(std::exchange(each.position, static_cast<std::uint32_t>(positions.size())));
   auto cut = cut_batch(plain->view(), positions);

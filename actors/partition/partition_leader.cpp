@@ -247,7 +247,7 @@ private:
   replica_alarms alarms_{scope_, served_.lead()};
   partition_gauges gauges_{scope_, served_.lead()};
   transaction_alarms transaction_alarms_{scope_, served_.lead()};
-  figures_teller figures_{scope_, served_.lead(), alarms_};
+  figures_teller figures_{scope_, served_, alarms_};
   drop_counter drops_{scope_, served_.lead()};
   letter_herald herald_{scope_, served_.lead()};
   policy_desk policies_{scope_, served_, clients_};

@@ -37,10 +37,9 @@ public:
     if (auto why = check_outcome())
       return *std::move(why);
     // 0.3.0 does not know that compaction keeps the last values.
-    if (is_old() &&
-        (is_compacted(next_.kafka) || (is_compacted(before_.kafka) && !is_named(topic_keys::keep))))
-      next_.retention.keep = next_.retention.age.count() > 0 ? next_.retention.age : keep_for_ever;
-    else if (ends_compaction_alone())
+    if (ends_compaction_alone() ||
+        (is_old() && (is_compacted(next_.kafka) ||
+                      (is_compacted(before_.kafka) && !is_named(topic_keys::keep)))))
       next_.retention.keep = next_.retention.age.count() > 0 ? next_.retention.age : keep_for_ever;
     return std::move(next_);
   }

@@ -105,6 +105,8 @@ class Flow:
 
     def check_end(self) -> None:
         until("a metric counts the cuts of history", lambda: self.metric("waybill_history_cuts_total") > 0)
+        until("a metric says how far it reaches",
+              lambda: self.metric('waybill_history_oldest_timestamp_seconds{topic="flow"}') > 0)
         until("an alarm names the topic", lambda: any('"history-short"' in line and "flow" in line
                                                       for line in self.cluster.try_call("alarms", "--json")[1].splitlines()))
         for topic in "purged", "deleted":

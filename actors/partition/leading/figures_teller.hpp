@@ -5,6 +5,7 @@
 #include "actors/figures/figures_board.hpp"
 #include "actors/figures/leader_tally.hpp"
 #include "actors/partition/leading/replica_alarms.hpp"
+#include "actors/rules/serving/served_partition.hpp"
 
 #include <optional>
 
@@ -14,8 +15,8 @@ namespace waybill {
 
 class figures_teller final : public partition_observer {
 public:
-  figures_teller(const leader_scope& scope, leader& lead, const replica_alarms& alarms)
-      : scope_{scope}, leader_{lead}, alarms_{alarms} {}
+  figures_teller(const leader_scope& scope, served_partition& served, const replica_alarms& alarms)
+      : scope_{scope}, leader_{served.lead()}, retention_{served.retention()}, alarms_{alarms} {}
 
   /// These messages go to the consumer now. @pre the leader leads
   void count_delivered(consumer_id who, const chunks& messages);
@@ -44,6 +45,7 @@ private:
 
   const leader_scope& scope_;
   leader& leader_;
+  const retention_watch& retention_;
   const replica_alarms& alarms_;
   // Both are there once the leader leads.
   std::optional<leader_place> place_;

@@ -88,6 +88,10 @@ void groups_state::content::discard(group* g, const discard_request& request) {
   forget_replaced(label, request, released);
   if (label.terms.until == wall_time{})
     return;
+  if (g == nullptr) {
+    label.terms.authority = cut_reason(std::move(label.terms.authority), authority_bytes_max);
+    return trash.add(std::move(label), released, request.dead_letters);
+  }
   if (cause == discard_cause::filter)
     label.terms.authority = g->policy().filter;
   label.terms.authority = cut_reason(std::move(label.terms.authority), authority_bytes_max);

@@ -50,8 +50,7 @@ bool is_restored_in_place(const trash_label& label) {
   using enum discard_cause;
   const auto cause = label.terms.cause;
   return !label.group.empty() && cause != delete_records && cause != retention &&
-         cause != time_to_live && cause != length_limit && cause != filter &&
-         cause != rejected;
+         cause != time_to_live && cause != length_limit && cause != filter && cause != rejected;
 }
 
 trash_item trash_list::item::snapshot() const {
@@ -117,11 +116,11 @@ void trash_list::keep_bounds(item& newest) {
   for (;;) {
     std::uint64_t all = 0;
     std::uint64_t routine = 0;
-    const item* oldest = nullptr;
+    const item* oldest = &items_.begin()->second;
     for (const auto& [id, each] : items_) {
       all += range_count_of(each);
       routine += gives_way_first(each.label.terms) ? range_count_of(each) : 0;
-      if (oldest == nullptr || rank_of(each) < rank_of(*oldest))
+      if (rank_of(each) < rank_of(*oldest))
         oldest = &each;
     }
     if (items_.size() <= items_max && routine <= routine_ranges_max && all <= ranges_max)
