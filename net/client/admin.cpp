@@ -3,6 +3,7 @@
 
 #include "storage/model/group_settings.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace waybill {

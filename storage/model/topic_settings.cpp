@@ -150,6 +150,8 @@ setting_texts change_between(const topic_settings& from, const topic_settings& t
     if (!is_said && text != setting_text(from, key))
       change[key] = text;
   }
+  if (is_compacted(from.kafka) && !is_compacted(to.kafka)) // unless named, it would be for ever
+    change[topic_keys::keep] = setting_text(to, topic_keys::keep);
   return change;
 }
 

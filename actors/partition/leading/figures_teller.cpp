@@ -143,10 +143,10 @@ std::vector<std::string> figures_teller::reported_groups() const {
 partition_figures figures_teller::figures() const {
   partition_figures made;
   made.topic = scope_.topic;
-  auto view = view_without_store(scope_, leader_, reported_groups());
+  auto own = view_without_store(scope_, leader_, reported_groups());
   if (leader_.has_begun())
-    view.history = retention_.describe_history();
-  made.view = std::make_shared<const partition_view>(std::move(view));
+    own.history = retention_.describe_history();
+  made.view = std::make_shared<const partition_view>(std::move(own));
   made.told = leader_.time().steady();
   made.counted = tally_->counted();
   made.took = tally_->took();

@@ -121,6 +121,15 @@ TEST_CASE("erasing rewrites the generations with deleted bytes, and no others", 
     s.await_gone(s.log.at(13));
     s.await_gone(s.log.at(25));
   }
+  SECTION("the tail's other dead entries stay, so that a backup has no gap there") {
+    s.write(s.at_end({}, {.erased = {between(12, 13)}}));
+    s.erase();
+    s.await_gone(s.log.at(13));
+    CHECK(s.entries_left() == 24);
+    s.data.reopen();
+    CHECK(s.entries_left() == 24);
+    CHECK(s.data->dropped(s.log.partition())->messages == 1);
+  }
   SECTION("a replica that has ended, also before a start") {
     auto other = s.data.begin(2);
     const auto secret = other.next(1, 5'000);

@@ -134,9 +134,10 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
           "Consumed messages are deleted":
             isCompacted && retention.age_ms === 0
               ? "when their key has a later one"
-              : Math.max(retention.keep_ms, row.history_ms) > 0
-                ? `when they are ${span(Math.max(retention.keep_ms, row.history_ms))} old`
-                : "when every group is done with them",
+              : (retention.keep_ms > 0
+                  ? `when they are ${span(retention.keep_ms)} old`
+                  : "when every group is done with them") +
+                (row.history_ms > retention.keep_ms ? ", unless history has them" : ""),
           History:
             row.history_ms > 0 ? (
               <>
