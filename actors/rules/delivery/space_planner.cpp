@@ -172,6 +172,7 @@ void space_planning::evict_class(std::vector<const trash_usage*> items, trash_cl
     return;
   order_for_eviction(items, kind);
   std::vector<spread> spreads;
+  spreads.reserve(items.size());
   for (const auto* const each : items)
     spreads.push_back(spread_of(*each));
   auto gains = gains_of(spreads);
