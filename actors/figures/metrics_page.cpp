@@ -28,7 +28,8 @@ public:
     topics();
     transactions();
     compaction();
-    history();
+    oldest(sums_.history, "waybill_history_oldest_timestamp_seconds",
+           "Publish time of the oldest settled message that a seek can reach");
     durations();
     deliveries();
     groups();
@@ -65,6 +66,14 @@ private:
     to_.begin(name, kind, help);
     for (const auto& row : rows)
       to_.add(row.labels, value(row.figures));
+  }
+
+  template <class Figures>
+  void oldest(const std::vector<labelled<Figures>>& rows, std::string_view name, const char* of) {
+    to_.begin(name, metric_kind::gauge, std::string{of} + "; absent if there is none.");
+    for (const auto& row : rows)
+      if (row.figures.oldest != wall_time{})
+        to_.add(row.labels, since_1970(row.figures.oldest));
   }
 
   void process() {
@@ -123,20 +132,8 @@ private:
     each(sums_.undecided, "waybill_transactions_held", gauge,
          "Acks and positions that wait for the commit of a transaction.",
          [](const auto& u) { return u.held; });
-    to_.begin("waybill_transactions_oldest_timestamp_seconds", gauge,
-              "Prepare time of the oldest undecided message; absent if there is none.");
-    for (const auto& [labels, u] : sums_.undecided)
-      if (u.oldest != wall_time{})
-        to_.add(labels, since_1970(u.oldest));
-  }
-
-  void history() {
-    to_.begin("waybill_history_oldest_timestamp_seconds", gauge,
-              "Publish time of the oldest settled message that a seek can reach; absent if there "
-              "is none.");
-    for (const auto& [labels, each] : sums_.history)
-      if (each.oldest != wall_time{})
-        to_.add(labels, since_1970(each.oldest));
+    oldest(sums_.undecided, "waybill_transactions_oldest_timestamp_seconds",
+           "Prepare time of the oldest undecided message");
   }
 
   void compaction() {
@@ -213,12 +210,8 @@ private:
       to_.add(labels, R"(state="leased")", g.leased);
       to_.add(labels, R"(state="delayed")", g.delayed);
     }
-    to_.begin("waybill_group_oldest_timestamp_seconds", gauge,
-              "Publish time of the group's oldest unsettled message that is due; absent if there "
-              "is none.");
-    for (const auto& [labels, g] : rows)
-      if (g.oldest != wall_time{})
-        to_.add(labels, since_1970(g.oldest));
+    oldest(rows, "waybill_group_oldest_timestamp_seconds",
+           "Publish time of the group's oldest unsettled message that is due");
     each(rows, "waybill_group_consumers", gauge,
          "Consumers of the group; every leader of the topic counts each of them, so combine nodes "
          "with max, not sum.",

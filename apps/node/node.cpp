@@ -87,10 +87,7 @@ kafka::gateway_options kafka_options_of(const node_settings& from) {
   if (bound.host == "*" && from.coordinator.servers.empty() && from.kafka.advertise.empty() &&
       from.net.advertise.empty())
     told.host.clear();
-  return {to_string(*from.kafka.listen),
-          told.host,
-          told.port,
-          from.node.rack,
+  return {to_string(*from.kafka.listen), told.host, told.port, from.node.rack,
           from.kafka.auto_create};
 }
 
