@@ -264,6 +264,8 @@ def a_copy_claims_nothing(side: Side) -> None:
     side.cli.call("copy", "kept-from", "kept-to", "--group", "mirror")
     came = side.cli.call("consume", "kept-from", "--group", "billing", "--max", "5", "--idle-exit", "20s")
     must("a later group gets what was copied", len(came.split()) == 5, came)
+    status, said = side.cli.try_call("group", "set", "kept-from", "queue", "--claims-nothing")
+    must("a queue's group must claim its messages", status != 0 and "for ever" in programs.in_one_line(said), said)
     for options, is_set in (list[str](), True), (["--no-claims-nothing"], False), (["--claims-nothing"], True):
         said = programs.in_one_line(side.cli.call("group", "set", "kept-from", "mirror", "--attempts", "9", *options))
         must("it is a setting of the group", ("claims nothing" in said) == is_set, said)

@@ -8,7 +8,6 @@
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "actors/rules/filter/expression.hpp"
-#include "storage/amqp/names.hpp"
 #include "storage/model/group_settings.hpp"
 #include "storage/model/stream_groups.hpp"
 
@@ -191,9 +190,6 @@ result<group_record> group_desk::record_for(const std::string& group, const poli
     policy.expires = {}; // any use of a Kafka group ends its grace period
   if (policy == existing)
     return record;
-  if (policy.claims_nothing && group == amqp::queue_group)
-    return failure{ec::bad_argument, "a queue's own group cannot claim nothing: its acknowledged "
-                                     "messages would stay for ever"};
   if (policy.claims_nothing && !context_.has_version_0_4())
     return needs_version(cluster_version_0_4, "a group that claims nothing");
   if (const auto fine = groups_state::check_policy(policy, bounds); !fine)

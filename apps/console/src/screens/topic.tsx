@@ -67,12 +67,13 @@ const columns: Column<Partition>[] = [
   { title: "Next offset", look: "number", cell: (row) => <Count of={row.next_offset} /> },
 ];
 
-function HistoryReach({ topic }: { topic: string }) {
+function HistoryReach({ topic, period }: { topic: string; period: number }) {
   const known = useAsked(at("/v1/topics/{topic}", { topic }), { round: 0 });
   const all = known.data?.partitions.map((each) => each.history) ?? [];
   const since = all.flatMap((each) => (each.since ? [each.since] : [])).sort()[0];
   return (
     <>
+      <p>{span(period)}, as far as the disk allows</p>
       {since && (
         <p>
           reaches back to <Time at={since} />
@@ -81,6 +82,13 @@ function HistoryReach({ topic }: { topic: string }) {
       {all.some((each) => each.cut) && <State tone="bad">shortened for lack of space</State>}
     </>
   );
+}
+
+function consumedUntil({ retention, history_ms }: Schema["TopicRow"], isCompacted: boolean) {
+  if (isCompacted && retention.age_ms === 0) return "when their key has a later one";
+  const due =
+    retention.keep_ms > 0 ? `when they are ${span(retention.keep_ms)} old` : "when every group is done with them";
+  return history_ms > retention.keep_ms ? `${due}, unless history has them` : due;
 }
 
 function Settings({ row }: { row: Schema["TopicRow"] }) {
@@ -131,22 +139,8 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
           "Kafka’s consumers": row.fetch_ignores_times && "ignore delays and expiry",
           "Kafka configs": configs.length > 0 && <Foreign text={configs.join(" ")} most={4096} />,
           Compaction: isCompacted && "keeps each key’s last message",
-          "Consumed messages are deleted":
-            isCompacted && retention.age_ms === 0
-              ? "when their key has a later one"
-              : (retention.keep_ms > 0
-                  ? `when they are ${span(retention.keep_ms)} old`
-                  : "when every group is done with them") +
-                (row.history_ms > retention.keep_ms ? ", unless history has them" : ""),
-          History:
-            row.history_ms > 0 ? (
-              <>
-                <p>{span(row.history_ms)}, as far as the disk allows</p>
-                <HistoryReach topic={topic} />
-              </>
-            ) : (
-              "none"
-            ),
+          "Consumed messages are deleted": consumedUntil(row, isCompacted),
+          History: row.history_ms > 0 ? <HistoryReach topic={topic} period={row.history_ms} /> : "none",
           Trash: retention.trash_ms !== undefined && (retention.trash_ms > 0 ? span(retention.trash_ms) : "none"),
           "Unconsumed messages are deleted": (
             <>
