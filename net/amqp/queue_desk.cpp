@@ -208,8 +208,7 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   wish.policy = records_.view().policy_for(wish);
   (void)read_terms(wish); // arguments and policy were each checked
   if (!wish.terms.is_stream && found.partitions.size() == 1 && first.groups.size() == 1 &&
-      first.groups.front().group == queue_group && first.history.messages == 0 &&
-      !discards_backlog(wish, first.groups.front()))
+      first.groups.front().group == queue_group && !discards_backlog(wish, first.groups.front()))
     co_return found.id;
   co_return failure{ec::topic_exists,
                     "the topic " + topic + " exists and is not a queue: consume '" + topic +

@@ -132,7 +132,7 @@ def leaders_without_room_end_no_node(disk: SmallDisk) -> None:
     disk.node.kill()
     disk.leave_free(6 * MIB)  # too little for any entry
     disk.node.start()
-    disk.cli.call("topic", "delete", "wide", "--yes")
+    disk.cli.call("topic", "delete", "wide", "--permanent", "--yes")  # the trash needs a record, which may not fit
     until("the topic's space is back", lambda: disk.free() > 19 * MIB)
     (disk.data.parent / "other").unlink()
     disk.cli.call("publish", "probe", "--body", "x")
