@@ -13,7 +13,6 @@ import { Alarms } from "./screens/alarms";
 import { Connections, Consumers } from "./screens/clients";
 import { Group } from "./screens/group";
 import { DeadLetters, Groups } from "./screens/groups";
-import { Messages } from "./screens/messages";
 import { Overview } from "./screens/overview";
 import { Topic } from "./screens/topic";
 import { Topics } from "./screens/topics";
@@ -43,7 +42,7 @@ const screens: Record<ScreenName, FunctionComponent<Names>> = {
   topic: Topic,
   groups: Groups,
   group: Group,
-  messages: Messages,
+  messages: deferred("Messages"),
   message: deferred("Message"),
   publish: deferred("Publish"),
   transactions: deferred("Transactions"),

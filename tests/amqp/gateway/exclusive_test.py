@@ -187,9 +187,11 @@ def dead_letters_lock_no_name(first: str, second: str, call: Callable[..., str])
             channel.queue_declare("worker", exclusive=True, arguments=arguments)
             must("the queue is new", not bodies_of(channel, "worker") and fate(channel, "held", "", "amq.direct") == "returned")
             leave_a_dead_letter(channel, "worker")
-    until("the dead letters are kept, but for the one that was rejected without an exchange",
-          lambda: len(call("dlq", "list", "worker", "--group", "queue", "--json").splitlines()) == 2)
-    must("that one is in the trash", "rejected" in call("trash", "list", "worker"))
+            if not arguments:
+                until("what is rejected without an exchange goes to the trash",
+                      lambda: "rejected" in call("trash", "list", "worker"))
+    letters = call("dlq", "list", "worker", "--group", "queue", "--json").splitlines()
+    must("the other dead letters are kept", len(letters) == 2, letters)
     call("amqp", "delete", "queue", "worker", "--yes")
     with connect(second) as connection:
         channel = confirming(connection)

@@ -4,6 +4,7 @@ export { Policies, Vhosts } from "./amqp_vhosts";
 export { Books } from "./books";
 export { Letters } from "./letters";
 export { Message } from "./message";
+export { Messages } from "./messages";
 export { Node, Nodes } from "./nodes";
 export { Publish } from "./publish";
 export { Queue } from "./queue";
