@@ -187,11 +187,12 @@ def dead_letters_lock_no_name(first: str, second: str, call: Callable[..., str])
             channel.queue_declare("worker", exclusive=True, arguments=arguments)
             must("the queue is new", not bodies_of(channel, "worker") and fate(channel, "held", "", "amq.direct") == "returned")
             leave_a_dead_letter(channel, "worker")
-            if not arguments:
-                until("what is rejected without an exchange goes to the trash",
-                      lambda: "rejected" in call("trash", "list", "worker"))
-    letters = call("dlq", "list", "worker", "--group", "queue", "--json").splitlines()
-    must("the other dead letters are kept", len(letters) == 2, letters)
+
+    def kept() -> tuple[int, int]:
+        """The last message may still count as published under the exchange, and then stays a dead letter too."""
+        return (len(call("dlq", "list", "worker", "--group", "queue", "--json").splitlines()),
+                call("trash", "list", "worker", "--json").count('"rejected"'))
+    until("the dead letters are kept", lambda: kept() in ((3, 0), (2, 1)), 20, kept)
     call("amqp", "delete", "queue", "worker", "--yes")
     with connect(second) as connection:
         channel = confirming(connection)
