@@ -50,7 +50,8 @@ waybill_program_test(simulate_topics_command PROGRAMS waybill-simulate-topics
                      COMMAND waybill-simulate-topics --seed 1000 --histories 100)
 
 # The metadata has a world of its own: its histories need no partitions.
-add_library(waybill_metadata_simulation STATIC metadata_clients.cpp metadata_history.cpp metadata_world.cpp)
+add_library(waybill_metadata_simulation STATIC metadata_clients.cpp metadata_history.cpp metadata_trash.cpp
+            metadata_world.cpp)
 target_link_libraries(waybill_metadata_simulation PUBLIC waybill_records waybill_amqp_rules waybill_kafka_rules
                       nlohmann_json::nlohmann_json)
 target_compile_options(waybill_metadata_simulation PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})

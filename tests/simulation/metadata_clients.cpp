@@ -55,6 +55,8 @@ std::optional<std::string> metadata_clients::any_key(std::string_view prefix) {
 }
 
 std::string metadata_clients::change(std::size_t node) {
+  if (how_.has_trash && draw(3) > 0)
+    return use_trash(node);
   using change_of = std::string (metadata_clients::*)(std::size_t);
   constexpr std::array<change_of, 12> changes{
       &metadata_clients::create_topic,  &metadata_clients::change_topic,
@@ -96,7 +98,27 @@ std::string metadata_clients::create_topic(std::size_t node) {
   return "a topic is created";
 }
 
-/// A deletion or a rename may stop after any of its writes.
+/// A deletion or a rename may stop before its last writes.
+void metadata_clients::delete_topic(std::size_t node, const std::string& key, topic_record record) {
+  record.deleted = true;
+  write_topic(node, key, record);
+  if (draw(4) > 0) {
+    world_.put(metadata::evidence_key({record.id.value}), "name");
+    world_.put(key, {});
+  }
+}
+
+void metadata_clients::rename_topic(std::size_t node, const std::string& key, topic_record record) {
+  write_topic(node, key, record);
+  const auto name = std::exchange(record.next_name, {});
+  ++record.renames;
+  if (!is_trash_topic_name(name))
+    record.deletion.reset();
+  write_topic(node, topic_key(name), record);
+  if (draw(4) > 0)
+    world_.put(key, {});
+}
+
 std::string metadata_clients::change_topic(std::size_t node) {
   const auto key = any_key(topic_prefix);
   if (!key)
@@ -106,22 +128,12 @@ std::string metadata_clients::change_topic(std::size_t node) {
     return {};
   const auto what = draw(6);
   if (record.deleted || what == 0) {
-    record.deleted = true;
-    write_topic(node, *key, record);
-    if (draw(4) > 0) {
-      world_.put(metadata::evidence_key({record.id.value}), "name");
-      world_.put(*key, {});
-    }
+    delete_topic(node, *key, record);
     return "a topic is deleted";
   }
-  if (what == 1 && how_.has_revisions) {
+  if (what == 1 && how_.has_revisions && !how_.has_trash) {
     record.next_name = ".trash-" + std::to_string(++ids_);
-    write_topic(node, *key, record);
-    const auto next_key = topic_key(std::exchange(record.next_name, {}));
-    ++record.renames;
-    write_topic(node, next_key, record);
-    if (draw(4) > 0)
-      world_.put(*key, {});
+    rename_topic(node, *key, record);
     return "a topic is renamed";
   }
   record.retention.age = milliseconds{1 + draw(9)};
@@ -246,6 +258,17 @@ void metadata_clients::forget_unwitnessed(const std::vector<std::size_t>& active
     fate.is_certain = fate.is_certain && (!fate.text.empty() || has_witness(fate.id));
 }
 
+bool metadata_clients::is_stored_by_most(const topic_fate& fate,
+                                         const std::vector<std::size_t>& active) const {
+  const auto has_it = [&, key = "metadata/" + fate.key,
+                       revision = std::to_string(fate.last.revision)](std::size_t each) {
+    const auto line = world_.disk_of(each).find(key);
+    return line != world_.disk_of(each).end() &&
+           line->second.find("revision\\\":" + revision) != std::string::npos;
+  };
+  return 2 * static_cast<std::size_t>(std::ranges::count_if(active, has_it)) > active.size();
+}
+
 void metadata_clients::check_discards(std::size_t node,
                                       const std::vector<std::size_t>& active) const {
   for (const auto& [id, fate] : topics_) {
@@ -254,13 +277,7 @@ void metadata_clients::check_discards(std::size_t node,
     if (!how_.has_revisions || fate.is_deleted || seen.find(wanted) != std::string::npos ||
         seen.find("\"id\":" + std::to_string(id.value) + ",") == std::string::npos)
       continue;
-    const auto has_it = [&, key = "metadata/" + fate.key,
-                         revision = std::to_string(fate.last.revision)](std::size_t each) {
-      const auto line = world_.disk_of(each).find(key);
-      return line != world_.disk_of(each).end() &&
-             line->second.find("revision\\\":" + revision) != std::string::npos;
-    };
-    promise(2 * static_cast<std::size_t>(std::ranges::count_if(active, has_it)) <= active.size(),
+    promise(!is_stored_by_most(fate, active),
             "node " + std::to_string(node) + " may discard by an outdated revision of " + fate.key);
   }
 }

@@ -1,6 +1,7 @@
 // The changes that clients make to records of every row, and what they were promised for them.
 #pragma once
 
+#include "actors/rules/replication/deleted_topics.hpp"
 #include "metadata_world.hpp"
 
 #include <random>
@@ -17,6 +18,7 @@ public:
   struct options {
     bool has_revisions = true; ///< false: as releases before 0.3.0 wrote their records
     bool stamps_by_clock = false, answers_early = false;
+    bool has_trash = false, evicts_in_doubt = false;
   };
 
   metadata_clients(metadata_world& world, std::mt19937_64& random, options how)
@@ -27,6 +29,13 @@ public:
   void set_membership(std::size_t node, std::size_t of, membership state);
   /// A disk is gone. A deletion of which these nodes have no evidence may come undone.
   void forget_unwitnessed(const std::vector<std::size_t>& active);
+
+  // ---- Deleted topics: metadata_trash.cpp
+  /// The node's disk is short, and it removes the deleted topics that the product's rules pick.
+  /// No restore that was answered may be undone by that. @pre and @returns as `change`
+  std::string make_space(std::size_t node);
+  /// The coordinator has lost its data. A restore that most of these nodes lack may come undone.
+  void forget_unstored_restores(const std::vector<std::size_t>& active);
 
   /// A node that may discard has every revision that most of these nodes have stored.
   void check_discards(std::size_t node, const std::vector<std::size_t>& active) const;
@@ -39,6 +48,7 @@ private:
     topic_record last; ///< that was confirmed
     std::vector<std::uint64_t> revisions{};
     bool is_deleted = false, is_forgotten = false;
+    bool may_lose_restore = false;
   };
   struct object_fate {
     std::string text;       ///< empty: deleted
@@ -58,6 +68,15 @@ private:
   std::string create_topic(std::size_t node);
   std::string change_topic(std::size_t node);
   void write_topic(std::size_t node, const std::string& key, const topic_record& record);
+  void delete_topic(std::size_t node, const std::string& key, topic_record record);
+  /// @param record its `next_name` is the new name
+  void rename_topic(std::size_t node, const std::string& key, topic_record record);
+  /// Moves a topic into the trash, or restores one.
+  std::string use_trash(std::size_t node);
+  [[nodiscard]] std::vector<deleted_topic> trash_seen_by(std::size_t node) const;
+  /// Whether most of these nodes have the topic's last revision on their disks.
+  [[nodiscard]] bool is_stored_by_most(const topic_fate& fate,
+                                       const std::vector<std::size_t>& active) const;
   std::string change_user(std::size_t node);
   std::string enter_broker(std::size_t node);
   std::string raise_version(std::size_t node);

@@ -49,12 +49,15 @@ std::vector<metadata::row> rows_with(metadata_mistake planted) {
 class metadata_history {
 public:
   metadata_history(std::uint64_t seed, metadata_mistake planted, std::ostream* trace)
-      : random_{seed}, trace_{trace}, rows_{rows_with(planted)}, world_{rows_},
-        clients_{world_,
-                 random_,
-                 {.has_revisions = seed % 4 != 0,
-                  .stamps_by_clock = planted == revision_by_clock_alone && seed % 4 != 0,
-                  .answers_early = planted == answer_before_stored}} {
+      : random_{seed}, trace_{trace}, has_trash_{seed % 4 == 1}, rows_{rows_with(planted)},
+        world_{rows_}, clients_{
+                           world_,
+                           random_,
+                           {.has_revisions = seed % 4 != 0,
+                            .stamps_by_clock = planted == revision_by_clock_alone && seed % 4 != 0,
+                            .answers_early = planted == answer_before_stored,
+                            .has_trash = has_trash_,
+                            .evicts_in_doubt = planted == evicts_on_outdated_record}} {
     world_.on_decided = [this, planted](std::size_t node) {
       const auto status = world_.at(node).status();
       if (status.is_confirmed || (planted == discards_do_not_pause && status.is_in_step))
@@ -116,6 +119,10 @@ private:
       world_.deliver(node, draw(rows_.size()));
     else
       world_.advance(node);
+    // Seldom while the node is sure of its records, or little would be left to restore.
+    if (has_trash_ && world_.is_repaired(node) &&
+        draw(world_.at(node).status().is_confirmed ? 60 : 2) == 0)
+      saw(clients_.make_space(node), node);
   }
 
   void bring_back(std::size_t node) {
@@ -146,6 +153,7 @@ private:
     const bool is_emptied = backups_.empty() || draw(3) == 0;
     world_.restore(is_emptied ? metadata_world::records{} : backups_[draw(backups_.size())]);
     world_.pass(3 * skew_max);
+    clients_.forget_unstored_restores(active_);
     saw(is_emptied ? "ZooKeeper is emptied" : "ZooKeeper is rolled back", 0);
     for (const auto node : active_)
       if (draw(5) == 0)
@@ -208,6 +216,7 @@ private:
 
   std::mt19937_64 random_;
   std::ostream* const trace_;
+  const bool has_trash_;
   const std::vector<metadata::row> rows_;
   metadata_world world_;
   metadata_clients clients_;

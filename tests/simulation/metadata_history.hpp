@@ -20,10 +20,11 @@ enum class metadata_mistake : std::uint8_t {
   revocations_not_merged,
   discards_do_not_pause,
   answer_before_stored,
-  removed_nodes_count
+  removed_nodes_count,
+  evicts_on_outdated_record
 };
 /// By their numbers.
-inline constexpr std::array<std::string_view, 9> metadata_mistake_names{
+inline constexpr std::array<std::string_view, 10> metadata_mistake_names{
     "none",
     "coordinator-always-wins",
     "revision-by-clock-alone",
@@ -32,7 +33,8 @@ inline constexpr std::array<std::string_view, 9> metadata_mistake_names{
     "revocations-not-merged",
     "discards-do-not-pause",
     "answer-before-stored",
-    "removed-nodes-count"};
+    "removed-nodes-count",
+    "evicts-on-outdated-record"};
 
 /// @param trace gets a line for each event; may be null
 [[nodiscard]] history_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,

@@ -17,6 +17,9 @@ TEST_CASE("every confirmed change of the metadata holds, whatever ZooKeeper and 
   for (const auto* const fault : {"ZooKeeper is emptied", "ZooKeeper is rolled back",
                                   "a node is wiped", "a node is added", "a node is removed"})
     CHECK(seen[fault] >= 50);
+  for (const auto* const step :
+       {"a topic is restored", "a deleted topic is evicted", "a node in doubt keeps its trash"})
+    CHECK(seen[step] >= 20);
 }
 
 TEST_CASE("rare histories of the metadata keep their promises") {
@@ -31,7 +34,7 @@ TEST_CASE("a mistake in any rule of the metadata breaks a promise") {
   constexpr std::uint64_t histories_max = 5'000;
   // A search begins at the seed that is known to find its mistake, and goes on if that has changed.
   constexpr std::array<std::uint64_t, metadata_mistake_names.size()> first_seeds{
-      0, 25, 14, 174, 352, 463, 2'567, 1, 82};
+      0, 25, 14, 174, 352, 463, 2'567, 1, 82, 1'473};
   for (std::size_t number = 1; number < metadata_mistake_names.size(); ++number) {
     INFO(metadata_mistake_names.at(number));
     auto seed = first_seeds.at(number);

@@ -34,6 +34,8 @@ std::vector<departure> parse_departures(std::string_view notes) {
 
 std::vector<departure> plan_departures(std::vector<deleted_topic> all,
                                        const deleted_topic_limits& most, wall_time now) {
+  if (most.is_in_doubt)
+    return {};
   std::ranges::sort(all, {}, [&](const deleted_topic& each) {
     return std::tuple{each.kept_until > now, each.bytes_here <= most.bytes_max,
                       !each.is_automatic,    !each.is_empty,
@@ -59,6 +61,25 @@ std::vector<departure> plan_departures(std::vector<deleted_topic> all,
       partitions -= each.partitions;
     }
   return leaving;
+}
+
+trash_usage as_trash_item(const deleted_topic& topic) {
+  return {{topic.id, 0},
+          {.cause = topic.is_automatic ? discard_cause::group_expired : discard_cause::none,
+           .bytes = topic.bytes_here,
+           .discarded = topic.deleted}};
+}
+
+std::vector<trash_usage> evictable_topics(std::span<const deleted_topic> all,
+                                          const deleted_topic_limits& most,
+                                          std::span<const departure> leaving) {
+  std::vector<trash_usage> items;
+  if (most.is_in_doubt)
+    return items;
+  for (const auto& each : all)
+    if (std::ranges::find(leaving, each.id, &departure::id) == leaving.end())
+      items.push_back(as_trash_item(each));
+  return items;
 }
 
 std::string with_departures(std::string_view notes, std::span<const departure> added) {

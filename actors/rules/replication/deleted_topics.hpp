@@ -2,6 +2,7 @@
 // Source: docs/trash.md.
 #pragma once
 
+#include "storage/model/trash.hpp"
 #include "storage/model/types.hpp"
 
 #include <span>
@@ -27,6 +28,8 @@ struct deleted_topic {
 struct deleted_topic_limits {
   std::uint64_t partitions_max = 0;
   std::uint64_t bytes_max = 0; ///< of the whole trash
+  /// The node's records may be outdated, so any of the topics may have been restored. None goes.
+  bool is_in_doubt = false;
 };
 
 enum class departure_cause : std::uint8_t { expired, emptied, too_many, too_large, disk_short };
@@ -45,6 +48,14 @@ struct departure {
 /// the oldest. `plan_space` decides about the disk space of the rest.
 [[nodiscard]] std::vector<departure>
 plan_departures(std::vector<deleted_topic> all, const deleted_topic_limits& most, wall_time now);
+
+/// The topic as an item for `plan_space`. An automatic deletion gives way as early as the items of
+/// routine causes.
+[[nodiscard]] trash_usage as_trash_item(const deleted_topic& topic);
+/// Those that `plan_space` may evict. @param leaving by `plan_departures`
+[[nodiscard]] std::vector<trash_usage> evictable_topics(std::span<const deleted_topic> all,
+                                                        const deleted_topic_limits& most,
+                                                        std::span<const departure> leaving);
 
 /// The notes are text, a line for each departure, the newest last. Adds those that are not in it,
 /// and keeps the last `departures_max`.

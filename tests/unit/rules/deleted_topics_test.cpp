@@ -46,6 +46,19 @@ TEST_CASE("a deleted topic that can never fit pushes out no other") {
         departed_ids{{2, departure_cause::too_large}});
 }
 
+TEST_CASE("no deleted topic expires or is evicted while the node's records are in doubt") {
+  std::vector all{deleted_with({1}, 10), deleted_with({2}, 20)};
+  all[0].kept_until = trash_noon;
+  auto most = roomy_trash;
+  const auto items = evictable_topics(all, most, plan_departures(all, most, trash_noon));
+  REQUIRE(items.size() == 1);
+  CHECK(items[0].partition.topic == topic_id{2});
+  CHECK(items[0].item.bytes == 20);
+  most.is_in_doubt = true;
+  CHECK(leaving(all, most).empty());
+  CHECK(evictable_topics(all, most, {}).empty());
+}
+
 TEST_CASE("the notes tell when a topic left the trash and why, and are bounded") {
   std::vector<departure> all{{{7}, "orders", trash_noon, departure_cause::emptied}};
   auto notes = with_departures("", all);
