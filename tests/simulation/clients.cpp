@@ -202,7 +202,7 @@ void producer::answered(batch_number number, const publish_outcome& answer) {
         each.sent.reset();
     return;
   }
-  if (why == ec::unknown_topic) {
+  if (why == ec::unknown_topic && !scene_.was_deleted) {
     scene_.eyes.told_closed();
     scene_.seen.saw("batch refused by a closed partition");
   }

@@ -65,7 +65,10 @@ void history::run() {
   s.time.pass(s.how.troubled, [] { return false; });
   if (s.how.closes)
     close_amid_troubles();
+  if (s.how.deletes)
+    delete_amid_troubles();
   end_well();
+  check_restored();
 }
 
 void history::begin() {
@@ -442,8 +445,9 @@ void history::look_at_deliveries() {
 bool history::is_settled() {
   auto* l = who_leads();
   s.is_quiet = s.eyes.receipts() > receipts_when_calm_ || s.eyes.is_closed();
-  if (!l || !s.is_quiet || !std::ranges::all_of(producers_, &producer::is_done) ||
-      !kafka_sender_.is_done() || !is_placed(s.record))
+  if (l == nullptr || s.is_in_trash() || !s.is_quiet ||
+      !std::ranges::all_of(producers_, &producer::is_done) || !kafka_sender_.is_done() ||
+      !is_placed(s.record))
     return false;
   return are_groups_done(*l);
 }

@@ -70,6 +70,9 @@ private:
   [[nodiscard]] bool are_groups_done(hosted_leader& at);
   void close_amid_troubles();
   void ask_to_close();
+  void delete_amid_troubles();
+  void restore_topic();
+  void check_restored() const;
   void calm_down();
   [[nodiscard]] bool enlarge_replaced_disks();
   [[nodiscard]] bool can_lose(const host& some) const;

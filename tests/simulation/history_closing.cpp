@@ -1,5 +1,6 @@
 // What a person does at the end of a history: adding disk space, and closing the partition if it is
-// empty. A closing is for good, so it comes after the usual troubles, and amid further ones.
+// empty, or deleting the topic and restoring it. These come after the usual troubles, and amid
+// further ones.
 #include "history.hpp"
 
 namespace waybill::simulation {
@@ -8,6 +9,7 @@ namespace {
 
 constexpr milliseconds ebb_max{2'000};
 constexpr milliseconds troubled_when_closed{400}; ///< enough for another leader
+constexpr milliseconds restore_interval{20};
 
 } // namespace
 
@@ -54,10 +56,57 @@ void history::ask_to_close() {
     else if (answer)
       s.seen.saw("closing refused");
   };
-  s.send(101, at.number, [&at, told] {
-    if (auto* l = at.process->leads())
+  s.send(101, at.number, [this, &at, told] {
+    // A deletion is recorded only after its calls have ended.
+    if (auto* l = at.process->leads(); l != nullptr && !s.was_deleted)
       l->close_if_empty(told);
   });
+}
+
+/// As `topic_trash::remove`: an empty partition is closed, and then the topic gets its name in the
+/// trash. The oracles are not told, so they go on demanding what a twin without a deletion owes.
+void history::delete_amid_troubles() {
+  s.is_ebbing = true;
+  work_until([this] { return s.eyes.is_closed(); },
+             s.time.chance(400) ? ebb_max / 2 : milliseconds{10});
+  s.is_ebbing = false;
+  s.was_deleted = true;
+  s.recorded_name = trash_topic_name(s.partition.topic);
+  s.time.tell([] { return "the topic goes to the trash"; });
+  work_for(milliseconds{s.time.below(300)});
+  restore_topic();
+  work_for(troubled_when_closed);
+}
+
+/// As `topic_trash::restore`: the leader reopens the partition, and then the topic gets its name
+/// back. The person tries until that succeeds.
+void history::restore_topic() {
+  if (!s.is_in_trash())
+    return;
+  s.time.after(restore_interval, [this] { restore_topic(); });
+  auto* const leads = who_leads();
+  if (leads == nullptr)
+    return;
+  const auto rename = [this, was_closed = s.eyes.is_closed(),
+                       has_backlog = !leads->rules().state().groups().is_empty()](
+                          const result<trash_result>& reopened) {
+    if (!reopened || !s.is_in_trash())
+      return;
+    s.recorded_name = s.topic;
+    s.time.tell([] { return "the topic is restored"; });
+    s.seen.saw("topic restored after a closing", was_closed ? 1 : 0);
+    s.seen.saw("topic restored with a backlog", has_backlog ? 1 : 0);
+  };
+  if (s.makes(mistake::restores_closed))
+    return rename(trash_result{});
+  leads->served().trash(leads->now()).handle({.what = trash_request::kind::reopen}, rename);
+}
+
+/// The oracles excuse a closed partition, but the twin is open. A leader by force may lack the
+/// reopening.
+void history::check_restored() const {
+  demand(!s.was_deleted || !s.eyes.is_closed() || s.record.forced != epoch{},
+         "a restored topic stays closed");
 }
 
 } // namespace waybill::simulation

@@ -3,6 +3,7 @@
 #include "actors/rules/delivery/redriven_batch.hpp"
 
 #include "length_oracle.hpp"
+#include "node.hpp"
 #include "order_oracle.hpp"
 #include "planted_mistakes.hpp"
 #include "storage/model/entry_cache.hpp"
@@ -30,7 +31,7 @@ leader_terms terms_of(const scene& s, const host& at, won_claim won,
   if (s.makes(mistake::forgets_attempts))
     won.applied = nullptr; // the disk's checkpoint is read, which forgets them
   return {.partition = s.partition,
-          .topic = s.topic,
+          .topic = at.process->topic_name(),
           .node = node_name(at.number),
           .self = won.self,
           .record = std::move(won.record),
@@ -135,6 +136,10 @@ void hosted_leader::publish(const publish_request& request, receipt_to answer) {
   tried->is_in_log = rules().log().next_offset() > end || !tried->is_answered;
   tried->check();
   check_length(scene_, rules(), end);
+  if (is_trash_topic_name(rules().terms().topic)) {
+    demand(rules().log().next_offset() == end, "a deleted topic takes a batch");
+    scene_.seen.saw("batch for a deleted topic");
+  }
 }
 
 void hosted_leader::join(consumer_id who, std::uint32_t credit, const session& line,

@@ -8,7 +8,7 @@ namespace waybill::simulation {
 node::node(scene& s, host& at)
     : record_line{s, at, *this}, scene_{s}, at_{at},
       view_(node_name(at.number), at.id, true, small_pace(), s.time.now()),
-      keeper_({s.partition, s.topic, s.how.min_in_sync}, view_, {disk_, *this, *this}),
+      keeper_({s.partition, topic_name_, s.how.min_in_sync}, view_, {disk_, *this, *this}),
       peers_(s.hosts.size() + 1), listed_(s.hosts.size() + 1, true) {
   at_.fence(at_.disk->promised(scene_.partition));
 }
@@ -62,6 +62,7 @@ void node::end_process() {
 void node::watch() {
   at_.soon(milliseconds{5 + scene_.time.below(15)}, [this] { watch(); });
   watch_session();
+  watch_name();
   for (const auto& other : scene_.hosts)
     if (other.number != at_.number)
       watch_peer(other);
@@ -96,6 +97,19 @@ void node::watch_session() {
     return;
   view_.begin_session();
   keeper_.session_begun(at_.now());
+}
+
+/// As `own_copy::renamed`: the leader and the follower end, and begin again under the new name.
+void node::watch_name() {
+  if (!has_session_ || topic_name_ == scene_.recorded_name)
+    return;
+  topic_name_ = scene_.recorded_name;
+  keeper_.rename_topic(topic_name_);
+  if (leads() != nullptr)
+    end_leader(scene_.is_in_trash() ? failure{ec::unknown_topic, "the topic was deleted"}
+                                    : failure{ec::partition_offline, "the topic is restored"});
+  if (follows() != nullptr)
+    end_follower();
 }
 
 /// The coordinator's list may be wrong, and so may the news.

@@ -23,6 +23,8 @@ public:
   void stop();
 
   [[nodiscard]] copy_keeper& keeper() { return keeper_; }
+  /// As far as this node has heard.
+  [[nodiscard]] const std::string& topic_name() const { return topic_name_; }
   /// Null, for these three: there is none, or it has ended.
   [[nodiscard]] hosted_leader* leads() const;
   [[nodiscard]] hosted_follower* follows() const;
@@ -57,12 +59,14 @@ private:
   void begin_copy();
   void watch();
   void watch_session();
+  void watch_name();
   void watch_peer(const host& other);
   void watch_leaders();
   void end_process();
 
   scene& scene_;
   host& at_;
+  std::string topic_name_ = scene_.recorded_name;
   cluster_view view_;
   node_disk disk_{scene_, at_, *this};
   copy_keeper keeper_;

@@ -52,7 +52,8 @@ std::string_view to_string(mistake what) {
       "outdated settings empty the trash",
       "history counts from the publish alone",
       "a new leader forgets when messages were settled",
-      "the planner takes an owed message"};
+      "the planner takes an owed message",
+      "a restore leaves the partition closed"};
   return names.at(static_cast<std::size_t>(what));
 }
 
@@ -135,6 +136,12 @@ plan draw_plan(std::uint64_t seed, mistake planted) {
   const bool visits_trash = planted == mistake::none ? below(5) != 0 : p.checks_trash();
   p.weights[static_cast<std::size_t>(trouble::trash)] = visits_trash ? below(10) : 0;
   draw_history(p, random);
+  if (planted == mistake::restores_closed)
+    p.closes = false;
+  p.deletes = planted == mistake::restores_closed ||
+              (planted == mistake::none && !p.closes && below(7) == 0);
+  if (p.deletes)
+    p.troubled /= 2; // they go on during the deletion, and after the restore
   return p;
 }
 
@@ -166,6 +173,8 @@ std::string to_text(const plan& p) {
     text += "; of 1,000 batches " + std::to_string(p.prepared) + " prepared";
   if (p.closes)
     text += "; closed if empty";
+  if (p.deletes)
+    text += "; deleted and restored";
   if (p.small_disk_bytes > 0)
     text += "; disks of " + std::to_string(p.small_disk_bytes) + " bytes";
   if (p.history > milliseconds{0})
@@ -209,7 +218,7 @@ std::vector<plan> simpler_than(const plan& p) {
     without([](plan& less) { --less.nodes; });
   for (const auto field :
        {&plan::ordered, &plan::closes, &plan::filters, &plan::limits, &plan::priorities,
-        &plan::single_active, &plan::broadcast, &plan::kafka, &plan::copies})
+        &plan::single_active, &plan::broadcast, &plan::kafka, &plan::copies, &plan::deletes})
     if (p.*field)
       without([field](plan& less) { less.*field = false; });
   return all;

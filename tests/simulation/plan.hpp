@@ -83,6 +83,7 @@ enum class mistake : std::uint8_t {
   history_from_publish,     ///< whenever the messages were settled
   forgets_settlement_times, ///< a new leader takes all settled messages for long settled
   planner_takes_owed,       ///< a cut of history frees its generations whole
+  restores_closed,          ///< the restore of a topic does not undo the closing of its deletion
   count_
 };
 [[nodiscard]] std::string_view to_string(mistake what);
@@ -115,6 +116,7 @@ struct plan {
   std::uint32_t history_bytes = 0;    ///< on each node; 0: only the disk bounds it
   milliseconds finalized{};           ///< when the first node has cluster version 12
   bool copies = false;                ///< the last group claims nothing
+  bool deletes = false; ///< amid the troubles the topic goes to the trash, and is restored
 
   /// A mistake that does not concern the trash must be found by the check that is meant for it.
   [[nodiscard]] bool checks_trash() const {

@@ -63,8 +63,10 @@ struct scene {
   limits bounds;
   const partition_id partition{topic_id{source ? 8u : 7u}, 0};
   const std::string topic = source ? "later" : "orders";
-  bool is_calm = false;       ///< nothing goes wrong any more
-  bool is_quiet = false;      ///< and nobody sends anything new
+  std::string recorded_name = topic; ///< another one while the topic is in the trash
+  bool was_deleted = false;          ///< also if it is restored by now
+  bool is_calm = false;              ///< nothing goes wrong any more
+  bool is_quiet = false;             ///< and nobody sends anything new
   bool is_ebbing = false;     ///< producers send only when told, so that the partition runs empty
   bool was_disk_full = false; ///< on any node: a leader may have postponed burials since
   witness eyes;
@@ -74,6 +76,7 @@ struct scene {
 
   [[nodiscard]] host& node(std::uint64_t number) { return hosts.at(number - 1); }
   [[nodiscard]] bool makes(mistake what) const { return how.planted == what; }
+  [[nodiscard]] bool is_in_trash() const { return recorded_name != topic; }
   /// No message dies then: dead letters fill a disk until a person purges them.
   [[nodiscard]] bool has_small_disks() const { return how.small_disk_bytes > 0; }
   static constexpr std::uint32_t attempts_on_small_disks = 200;

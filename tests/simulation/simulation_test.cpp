@@ -88,6 +88,9 @@ constexpr std::array rare_cases{
     "item restored in place",
     "permanent discard",
     "restore refused by a limit",
+    "batch for a deleted topic",
+    "topic restored after a closing",
+    "topic restored with a backlog",
     "trash item emptied",
     "trash item evicted",
     "trash item expired",
@@ -307,6 +310,8 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"history ends too soon after its settlement"};
   case mistake::planner_takes_owed:
     return {"a discarded message is not in the trash", "is released, and not in the trash"};
+  case mistake::restores_closed:
+    return {"a restored topic stays closed"};
   case mistake::takes_silence_for_refusal:
     return {"committed",          "too few disks",         "another log",
             "this must be true",  "does not go out again", "nobody leads",

@@ -185,7 +185,8 @@ void witness::read_again() {
   filters_ = filter_oracle{scene_.seen};
   transactions_.forget_log();
   trash_.forget_log();
-  last_change_ = closed_at_ = {};
+  last_change_ = {};
+  closings_.clear();
   replicated_state state{scene_.bounds, {}, {}};
   for (const auto& e : entries_) {
     read(e);

@@ -83,8 +83,8 @@ public:
   /// @param applied the last entry that the delivering leader has applied
   void flags(epoch leading, log_index applied, const std::string& group,
              const delivery_order& what);
-  /// A closing is committed.
-  [[nodiscard]] bool is_closed() const { return closed_at_ != log_index{}; }
+  /// A closing is committed, and no reopening after it.
+  [[nodiscard]] bool is_closed() const { return closings_.size() % 2 == 1; }
   /// A leader has told somebody that the partition is closed.
   void told_closed() const;
   [[nodiscard]] bool is_in_log(const std::string& message) const {
@@ -195,9 +195,9 @@ private:
   std::map<message_offset, std::string> texts_;
   std::set<std::string> receipts_; ///< messages that were confirmed
   std::map<std::string, group> groups_;
-  log_index last_change_;   ///< of a group
-  log_index closed_at_;     ///< 0: the log has no closing
-  bool was_closed_ = false; ///< also if a leader by force has given the closing up
+  log_index last_change_;           ///< of a group
+  std::vector<log_index> closings_; ///< the entries that close and reopen, in turn
+  bool was_closed_ = false;         ///< also if a leader by force has given the closing up
 };
 
 } // namespace waybill::simulation

@@ -17,6 +17,8 @@ void witness::read_group(const entry& e) {
     filters_.read(e, *record);
   if (record->action == group_action::close)
     read_closing(e);
+  if (record->action == group_action::reopen && is_closed())
+    closings_.push_back(e.index);
   if (record->action == group_action::create)
     demand(record->start <= e.first_offset, "a group misses messages that follow its creation");
 }

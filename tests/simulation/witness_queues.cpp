@@ -37,7 +37,7 @@ void witness::read_closing(const entry& e) {
   for (const auto& [name, each] : groups_)
     demand(each.may_be_settled.outside({{}, e.first_offset}).empty(),
            "a message is unsettled in a closed partition");
-  closed_at_ = e.index;
+  closings_.push_back(e.index);
   was_closed_ = true;
   scene_.seen.saw("closing committed");
 }
@@ -45,7 +45,8 @@ void witness::read_closing(const entry& e) {
 /// Every replica is closed from that entry on, also by a checkpoint, and stays empty.
 void witness::check_closed(const replicated_state& state) const {
   const auto& groups = state.groups();
-  demand(groups.is_closed() == (is_closed() && state.at().index >= closed_at_),
+  const auto applied = std::ranges::upper_bound(closings_, state.at().index) - closings_.begin();
+  demand(groups.is_closed() == (applied % 2 == 1),
          "a replica and the log differ on whether the partition is closed");
   if (!groups.is_closed())
     return;
