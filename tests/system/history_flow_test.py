@@ -103,10 +103,15 @@ class Flow:
         for node in self.cluster.nodes.values():
             must(f"the disk of {node.name} was never full", "ALARM disk-full" not in node.log.read_text())
 
+    def keeps_a_new_message(self) -> bool:
+        """The last cut may have taken all history, and then the metric is absent."""
+        self.cluster.call("publish", "flow", "--body", "last")
+        self.cluster.call("consume", "flow", "--group", "billing", "--max", "1")
+        return self.metric('waybill_history_oldest_timestamp_seconds{topic="flow"}') > 0
+
     def check_end(self) -> None:
         until("a metric counts the cuts of history", lambda: self.metric("waybill_history_cuts_total") > 0)
-        until("a metric says how far it reaches",
-              lambda: self.metric('waybill_history_oldest_timestamp_seconds{topic="flow"}') > 0)
+        until("a metric says how far it reaches", self.keeps_a_new_message)
         until("an alarm names the topic", lambda: any('"history-short"' in line and "flow" in line
                                                       for line in self.cluster.try_call("alarms", "--json")[1].splitlines()))
         for topic in "purged", "deleted":
