@@ -230,13 +230,24 @@ TEST_CASE("a Kafka group whose members have left gets a position, and history on
   input.as_kafka(offset_request::kind::ensure);
   REQUIRE_FALSE(input.as_kafka(offset_request::kind::ensure).offset); // it has had no members
   input.as_kafka(offset_request::kind::attach);
+  const bool has_asked_for_the_end = GENERATE(false, true);
+  const bool has_asked_for_the_start = GENERATE(false, true);
   const bool has_waited_at_the_end = GENERATE(false, true);
+  const auto ask_for = [&](offset_query::kind what) {
+    input.must<found_offset>(
+        [&](auto then) { input.served().fetches(s.cluster.now()).find({what}, {}, then); });
+  };
+  if (has_asked_for_the_end)
+    ask_for(offset_query::kind::latest);
+  if (has_asked_for_the_start)
+    ask_for(offset_query::kind::earliest);
   if (has_waited_at_the_end)
     input.must<fetch_result>([&](auto then) {
       input.served().fetches(s.cluster.now()).fetch({three, 1}, {}, then);
     });
   input.publish(batch_with(1));
-  const auto start = has_waited_at_the_end ? three : message_offset{};
+  const bool is_latest = has_asked_for_the_end && !has_asked_for_the_start && has_waited_at_the_end;
+  const auto start = is_latest ? three : message_offset{};
   CHECK(input.as_kafka(offset_request::kind::ensure).offset == start);
   CHECK(input.unsettled(offset_group) == std::vector<offset_range>{{start, {4}}});
 }

@@ -221,6 +221,10 @@ void fetch_handler::find(const offset_query& query, const time_searcher& search,
     const auto end = kafka::end_of_epoch(state.epochs(), state.next_offset(), query.leader_epoch);
     return answer(found_offset{.offset = end.offset, .leader_epoch = end.leader_epoch});
   }
+  if (query.what == offset_query::kind::latest)
+    history_.note_start_at_end();
+  else
+    history_.note_earlier_start();
   const auto first = log_start_of(context_.groups());
   auto end = query.ignores_times ? decided_end() : high_watermark();
   if (query.what == offset_query::kind::latest && query.includes_parts) {

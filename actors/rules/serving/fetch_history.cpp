@@ -29,8 +29,11 @@ void fetch_history::leads() {
 
 bool fetch_history::has_passed_over(const std::string& group, offset_range messages) const {
   const auto own = since_creation_.find(group);
-  return own != since_creation_.end() && own->second.waits_before < waits_ &&
-         own->second.fetched.inside(messages).empty();
+  if (own == since_creation_.end())
+    return false;
+  const auto& [fetched, before] = own->second;
+  return before.waits < seen_.waits && before.starts_at_end < seen_.starts_at_end &&
+         before.earlier_starts == seen_.earlier_starts && fetched.inside(messages).empty();
 }
 
 void fetch_history::note_fetch(offset_range offsets) {
