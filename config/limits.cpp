@@ -105,8 +105,7 @@ void add_storage_flow(keys& to) {
   to.push_back(count<g, &m::history_bytes>(
       "storage.history-bytes", "bytes", {0, std::uint64_t{1} << 50},
       "Disk space for the history of settled messages, of which auto is two fifths of the disk and "
-      "0 "
-      "keeps none; as much of the newest journal, but at most 1 GiB, is kept for waybill trace.",
+      "0 keeps none; as much of the newest journal, or 1 GiB with auto, is kept for waybill trace.",
       "The oldest history is deleted, as it is when disk space runs low.", none));
   to.push_back(span<g, &m::erase_interval>(
       "storage.erase-interval", second, 20 * hour,

@@ -56,6 +56,11 @@ struct storage_limits {
   milliseconds request_timeout{30'000};     ///< of one write or read
   std::uint64_t history_bytes = automatic_bytes; ///< automatic: two fifths of the disk
   milliseconds erase_interval{43'200'000};       ///< between rewrites without deleted messages
+
+  /// Of the newest journal, which stays even when nothing needs it.
+  [[nodiscard]] std::uint64_t dead_tail_bytes() const {
+    return history_bytes == automatic_bytes ? 1U << 30U : history_bytes;
+  }
 };
 
 struct delivery_limits {

@@ -35,9 +35,6 @@ class Env;
 
 namespace waybill {
 
-/// The dead tail takes no more, however much `storage.history-bytes` allows.
-inline constexpr std::uint64_t dead_tail_bytes_max = 1U << 30U;
-
 /// Sizes that the store needs; from `storage_limits` of the page of limits (config/limits.hpp).
 struct store_options {
   std::filesystem::path directory;

@@ -49,7 +49,7 @@ store_options options_of(const node_config& config, const node_options& options)
   result.open_generations_max = bounds.open_generations_max;
   result.tables_bytes_max = bounds.tables_bytes_max;
   result.empty_below_percent = bounds.empty_below_percent;
-  result.tail_bytes = std::min(bounds.history_bytes, dead_tail_bytes_max);
+  result.tail_bytes = bounds.dead_tail_bytes();
   result.tail_free_min = bounds.disk_free_min / 2 * 3; // before any alarm or refusal
   result.env = options.env;
   result.disk_free = options.disk_free;

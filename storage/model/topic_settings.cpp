@@ -89,9 +89,12 @@ converted_settings convert_settings(const topic_settings& stored) {
   drop_idle_settings(made);
   if (is_compacted(next.kafka) && next.retention.keep >= keep_for_ever)
     next.retention.keep = {};
-  if (is_compacted(next.kafka) && compaction_of(next.kafka)->lag_max != milliseconds::max())
-    made.notes.emplace_back("after its max.compaction.lag.ms, compaction no longer waits for Kafka "
-                            "groups that do not commit");
+  if (is_compacted(next.kafka) && compaction_of(next.kafka)->lag_max != milliseconds::max()) {
+    const auto lag = next.kafka.configs.extract("max.compaction.lag.ms");
+    made.notes.push_back(lag.key() + "=" + lag.mapped() +
+                         " is dropped, since compaction would now pass Kafka groups that do not "
+                         "commit: set it again to accept that");
+  }
   const auto said = retention_of_strings(next);
   const bool is_suspended = is_kept_whole(next.kafka);
   if (said.age != next.retention.age || said.bytes != next.retention.bytes ||

@@ -213,9 +213,14 @@ private:
     if (setting_integer(given(topic_keys::min_in_sync)) > std::int64_t{traits_.min_in_sync})
       return failure{ec::bad_argument,
                      "min.insync.replicas is fixed when a topic is created (--min-in-sync)"};
-    if (const auto history = given(topic_keys::history);
-        setting_integer(history) > 0 && history != setting_text(before_, topic_keys::history) &&
-        retention_in_effect(next_, traits_).history.count() == 0)
+    const auto history = setting_text(next_, topic_keys::history);
+    if (setting_integer(history) <= 0 || retention_in_effect(next_, traits_).history.count() > 0)
+      return std::nullopt;
+    if (retention_in_effect(before_, traits_).history.count() > 0 && !is_named(topic_keys::history))
+      return failure{ec::bad_argument, "a topic without a trash has no history, and this one has "
+                                       "set a period: give --history 0 too"};
+    if (history != setting_text(before_, topic_keys::history) ||
+        next_.retention.trash != before_.retention.trash)
       return failure{ec::bad_argument, "queues, internal topics and topics without a trash have no "
                                        "history: use --keep to replay their messages"};
     return std::nullopt;

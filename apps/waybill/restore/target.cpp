@@ -80,7 +80,7 @@ store_options options_for(const fs::path& directory, const storage_limits& bound
   options.write_buffer_bytes = bounds.write_buffer_bytes;
   options.tables_bytes_max = bounds.tables_bytes_max;
   options.empty_below_percent = bounds.empty_below_percent;
-  options.tail_bytes = std::min(bounds.history_bytes, dead_tail_bytes_max);
+  options.tail_bytes = bounds.dead_tail_bytes();
   options.tail_free_min = bounds.disk_free_min / 2 * 3;
   options.is_restoring = true;
   return options;

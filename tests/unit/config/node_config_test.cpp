@@ -476,6 +476,8 @@ TEST_CASE("only a size that the node can derive may be auto", "[config]") {
   node_config config;
   accept(config, {"--storage.history-bytes=auto"});
   CHECK(config.values().bounds.storage.history_bytes == automatic_bytes);
+  CHECK(config.values().bounds.storage.dead_tail_bytes() == 1U << 30U);
+  CHECK(storage_limits{.history_bytes = 1ULL << 35U}.dead_tail_bytes() == 1ULL << 35U);
   CHECK_THAT(config_text(config.values()), Catch::Contains("history-bytes = auto"));
   CHECK_THAT(refusal({"--storage.disk-free-min=auto"}), Catch::Contains("out of range"));
 }

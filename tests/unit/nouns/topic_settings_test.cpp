@@ -103,8 +103,17 @@ TEST_CASE("the conversion of 0.3.0's settings deletes nothing, and refuses nothi
   check(stored_by_0_3({}, {{retention_ms, "-1"}}), {keep_for_ever}, {}, 1);
   check(stored_by_0_3({}, {{retention_ms, "1000"}, {retention_bytes, "9"}}), {1s}, {}, 1);
   check(stored_by_0_3({}, {{"max.message.bytes", "9"}, {"odd", "1"}, {history, "0"}}), {}, {}, 3);
+  check(stored_by_0_3({keep_for_ever}, {{policy, "compact"}, {"max.compaction.lag.ms", "9"}}), {},
+        {{policy, "compact"}}, 1);
   check(stored_by_0_3({keep_for_ever}, {{policy, "compact"}, {"segment.ms", "abc"}}),
         {keep_for_ever}, {{policy, "delete"}}, 2);
+}
+
+TEST_CASE("a period of history does not stay without effect when the trash is turned off") {
+  const auto monthly = with(usual_settings(), {{history, "2592000000"}});
+  CHECK_FALSE(changed_settings(monthly, {{{trash, "0"}}}, {}));
+  CHECK_FALSE(changed_settings(monthly, {{{trash, "0"}, {history, "2592000000"}}}, {}));
+  CHECK(changed_settings(monthly, {{{trash, "0"}, {history, "0"}}}, {}));
 }
 
 TEST_CASE("two topics' settings are compared by every row") {

@@ -106,7 +106,7 @@ TEST_CASE("a log's pin holds what is still to be read, until the disk is short",
 }
 
 TEST_CASE("erasing rewrites the generations with deleted bytes, and no others", "[store][space]") {
-  space_scene s{dead_tail_bytes_max};
+  space_scene s{1U << 30U};
   s.write(s.at_end({between(1, 25)}, {}));
   s.erase();
   CHECK(s.data->counters().generations == 3);
