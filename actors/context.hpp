@@ -91,7 +91,8 @@ struct node_context {
   std::atomic<bool> pending_near{false};
   /// Free space is below `storage.disk-free-min`: leaders refuse to take new messages.
   std::atomic<bool> disk_full{false};
-  link_outages outages; ///< kept by the partition and link supervisors
+  std::atomic<bool> is_disk_nearly_full{false}; ///< as `disk_host::is_nearly_full`
+  link_outages outages;                         ///< kept by the partition and link supervisors
 
   /// Only rises once the cluster has a topic; kept by the version keeper.
   std::atomic<std::uint32_t> cluster_version{newest_cluster_version};

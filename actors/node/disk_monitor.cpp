@@ -15,6 +15,8 @@ namespace waybill {
 namespace {
 
 constexpr std::uint64_t unseen_bytes_max = 1u << 20;
+/// A smaller backlog is not why a disk is full.
+constexpr std::uint64_t backlog_bytes_min = 1U << 20U;
 /// A node that restarts often must erase too.
 constexpr milliseconds first_erasing_after = std::chrono::minutes{10};
 
@@ -106,6 +108,7 @@ void disk_monitor::look() {
     return;
   free_bytes_ = *free;
   space_.look(free_bytes_);
+  node_.is_disk_nearly_full = free_bytes_ < watch_.minimum() / 2 * 3;
   watch_.look(free_bytes_, now_of(self_).steady);
   if (watch_.is_full() == node_.disk_full)
     return;
@@ -142,13 +145,13 @@ void disk_monitor::watch_pending() {
 void disk_monitor::watch_backlogs() {
   const auto unread = node_.backlogs->read();
   const auto room = free_bytes_ - std::min(free_bytes_, watch_.minimum());
-  if (!growing_.is_raised() && unread.bytes > room / 4)
+  if (!growing_.is_raised() && unread.bytes > std::max(room / 4, backlog_bytes_min))
     growing_.raise(
         "topic " + unread.largest_topic + " has " + std::to_string(unread.largest_bytes >> 20U) +
         " MiB of unread messages on this node, which no setting deletes, and " +
         std::to_string(room >> 20U) + " MiB of disk space are left: see `waybill topic set " +
         unread.largest_topic + " --retain-age AGE`, and kafka.retain-age for new topics");
-  else if (growing_.is_raised() && unread.bytes <= room / 8)
+  else if (growing_.is_raised() && unread.bytes <= std::max(room / 8, backlog_bytes_min / 2))
     growing_.take_back("unread messages take little of the disk again");
 }
 

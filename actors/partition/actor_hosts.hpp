@@ -170,6 +170,7 @@ public:
 
   [[nodiscard]] const store& data() const override { return *node_.data; }
   [[nodiscard]] bool is_full() const override { return node_.disk_full; }
+  [[nodiscard]] bool is_nearly_full() const override { return node_.is_disk_nearly_full; }
 
   void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) override {
     const auto reader = find_role<storage_reader_actor>(self_->system(), role::storage_reader);

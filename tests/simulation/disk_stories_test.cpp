@@ -276,6 +276,29 @@ TEST_CASE("a follower whose disk is too small for a backlog joins again once tha
   c.until([&] { return c.h.s.record.in_sync.size() == 3; });
 }
 
+TEST_CASE("a follower that lacks much history gets a checkpoint before its disk is full",
+          "[stories][room]") {
+  scripted_cluster c;
+  c.lead().served().retention(c.lead().now()).set({.history = 1h});
+  const auto flow = [&c](int messages) {
+    for (int i = 0; i < messages; ++i) {
+      REQUIRE(c.publish(1'000) == ec::none);
+      REQUIRE(c.consume(settle_kind::ack));
+    }
+  };
+  flow(100);
+  auto& late = c.follower_node();
+  const bool is_nearly_full = GENERATE(true, false);
+  late.disk->small_bytes = late.disk->used_bytes() / 10 * (is_nearly_full ? 13 : 30);
+  late.crash();
+  flow(20);
+  c.write_checkpoint(c.leader_node());
+  late.start();
+  c.until([&] { return c.h.s.record.in_sync.size() == 3; });
+  CHECK_FALSE(late.is_disk_full());
+  CHECK(c.h.s.seen.counts.contains("copy filled from a checkpoint") == is_nearly_full);
+}
+
 TEST_CASE("followers that commits need hold publishing back before their disks overflow",
           "[stories][room]") {
   scripted_cluster c;

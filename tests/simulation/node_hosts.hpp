@@ -56,6 +56,10 @@ public:
 
   [[nodiscard]] const store& data() const override { return *at_.disk; }
   [[nodiscard]] bool is_full() const override { return at_.is_disk_full(); }
+  [[nodiscard]] bool is_nearly_full() const override {
+    const auto size = at_.disk->small_bytes;
+    return is_full() || (size > 0 && at_.disk->used_bytes() >= size / 4 * 3);
+  }
   void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) override;
   void promise(epoch leading, host_answer<recovered_partition> then) override;
   void append(entries what, host_answer<log_index> then) override;

@@ -68,7 +68,7 @@ std::uint64_t follower::held_on_full_disk(const recovered_partition& found) cons
 
 void follower::answer(const replication& to, replica_answer::kind kind, const log_position& at) {
   host_.answer({kind, terms_.self, to.leading, to.stream, at, state_->at(), log_.promised(),
-                disk_.is_full()});
+                disk_.is_full(), disk_.is_nearly_full()});
 }
 
 void follower::replicate(const replication& message, const moment& now) {

@@ -2,6 +2,7 @@
 #include "actors/rules/replication/follower_streams.hpp"
 
 #include "actors/rules/delivery/offset_ranges.hpp"
+#include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/replication/leader.hpp"
 #include "actors/rules/replication/log_match.hpp"
 #include "storage/model/assert.hpp"
@@ -11,6 +12,14 @@
 #include <utility>
 
 namespace waybill {
+namespace {
+
+std::uint64_t held_but_history(const checkpoint& by) {
+  const auto held = held_by(by);
+  return held - std::min(held, tally_of(by.state.space.history).count);
+}
+
+} // namespace
 
 follower_streams::follower_streams(leader& of) : leader_{of} {
   for (const auto& each : of.terms().peers)
@@ -253,27 +262,49 @@ void follower_streams::send(follower_place& f, const log_position& after,
                               std::move(piece.bytes)});
 }
 
+std::optional<checkpoint> follower_streams::checkpoint_beyond(const log_position& last) const {
+  auto newest = leader_.disk_.data().newest_checkpoint(leader_.terms().partition);
+  if (!newest || !*newest)
+    return std::nullopt;
+  const auto& at = (*newest)->state.at;
+  if (at.index <= last.index || at.written < last.written ||
+      (last.index != log_index{} && last.written < leader_.in_sync_.record().forced))
+    return std::nullopt;
+  return *std::move(newest);
+}
+
 /// The acknowledgements that would free a replica's full disk may lie behind messages for which it
 /// has no room. The checkpoint takes it past both. A member never qualifies: its log has all that
 /// is committed. Likewise a cut of history lies behind that history, which an empty replica would
-/// otherwise have to hold in full.
+/// otherwise have to hold in full. History that does not fit is cut for a filling.
 bool follower_streams::gains_room_by_checkpoint(const replica_stand& replica) const {
   const bool is_empty = replica.last.index == log_index{};
   if (replica.held_on_full_disk == 0 && !is_empty)
     return false;
-  const auto newest = leader_.disk_.data().newest_checkpoint(leader_.terms().partition);
-  if (!newest || !*newest)
+  const auto newest = checkpoint_beyond(replica.last);
+  return newest && ((is_empty && !newest->state.space.history.empty()) ||
+                    (replica.held_on_full_disk > 0 &&
+                     held_but_history(*newest) <= replica.held_on_full_disk / 2));
+}
+
+/// A replica that is catching up sees a cut of history only behind that history, and a full disk
+/// would refuse publishes to all partitions of its node. A short way is not worth a filling.
+bool follower_streams::would_fill_with_history(const follower_place& f,
+                                               const log_position& last) const {
+  constexpr std::uint64_t pieces_min = 8;
+  auto& state = leader_.state();
+  if (leader_.commits().counts(f.name) || !state.groups().history().from())
     return false;
-  const auto& state = (*newest)->state;
-  const auto history = tally_of(state.space.history).count;
-  if (is_empty && history > 0)
-    return true;
-  // History that does not fit is cut for the filling.
-  const auto held = held_by(**newest);
-  return replica.held_on_full_disk > 0 && state.at.index > replica.last.index &&
-         state.at.written >= replica.last.written &&
-         leader_.in_sync_.record().forced <= replica.last.written &&
-         held - std::min(held, history) <= replica.held_on_full_disk / 2;
+  const auto newest = checkpoint_beyond(last);
+  if (!newest)
+    return false;
+  const auto next =
+      leader_.disk_.data().entry_at(leader_.terms().partition, log_index{last.index.value + 1});
+  if (!next || !*next)
+    return false; // the stream finds out why
+  const auto lacking = newest->state.next_offset.value - (*next)->first_offset.value;
+  return held_but_history(*newest) <= lacking / 2 &&
+         lacking * state.keeper().message_bytes_mean() >= pieces_min * leader_.pace().message_bytes;
 }
 
 /// The follower gets the newest checkpoint in place of the entries that it lacks, and follows again
@@ -313,6 +344,8 @@ void follower_streams::answered(const replica_answer& answer) {
   f.absent_since = heard_at_;
   const bool moved = leader_.commits_->stored(f.name, answer.leading, answer.at);
   leader_.tell(&leader_observer::replica_stored, f.node, answer.at.index);
+  if (answer.is_disk_nearly_full && would_fill_with_history(f, answer.at))
+    install(f);
   replicate(f);
   leader_.in_sync_.look();
   if (moved)

@@ -97,7 +97,11 @@ private:
   void replicate(follower_place& f);
   void read_for(follower_place& f, const log_position& after);
   void send(follower_place& f, const log_position& after, std::span<const entry> entries);
+  /// The newest one, if it can replace a log that ends there.
+  [[nodiscard]] std::optional<checkpoint> checkpoint_beyond(const log_position& last) const;
   [[nodiscard]] bool gains_room_by_checkpoint(const replica_stand& replica) const;
+  [[nodiscard]] bool would_fill_with_history(const follower_place& f,
+                                             const log_position& last) const;
   void install(follower_place& f);
   void lose(follower_place& f);
   void ask_for_signs();

@@ -48,6 +48,8 @@ public:
   [[nodiscard]] virtual const store& data() const = 0;
   /// Free space is below `storage.disk-free-min`.
   [[nodiscard]] virtual bool is_full() const = 0;
+  /// It is below one and a half times that, although history gives way earlier.
+  [[nodiscard]] virtual bool is_nearly_full() const { return is_full(); }
   /// Reads from an index on, about `bytes_max` at the most.
   virtual void read(log_index from, std::uint64_t bytes_max, host_answer<entry_list> then) = 0;
 

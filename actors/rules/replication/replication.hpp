@@ -101,6 +101,7 @@ struct replica_answer {
   log_position committed;
   epoch promised;
   bool is_disk_full = false; ///< on the follower's node
+  bool is_disk_nearly_full = false;
 };
 
 /// What a follower does with a `replicate` message.
