@@ -126,6 +126,8 @@ std::string metadata_clients::change_topic(std::size_t node) {
   auto record = *parse_topic_record(world_.recorded(*key));
   if (!record.next_name.empty()) // as in `topic_desk::change_record`
     return {};
+  if (how_.has_trash && !record.deleted && !knows(node, *key, record.id))
+    return {};
   const auto what = draw(6);
   if (record.deleted || what == 0) {
     delete_topic(node, *key, record);

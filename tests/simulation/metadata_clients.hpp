@@ -71,6 +71,8 @@ private:
   void delete_topic(std::size_t node, const std::string& key, topic_record record);
   /// @param record its `next_name` is the new name
   void rename_topic(std::size_t node, const std::string& key, topic_record record);
+  /// A node changes only the topic that has the name in its own records.
+  [[nodiscard]] bool knows(std::size_t node, const std::string& key, topic_id id) const;
   /// Moves a topic into the trash, or restores one.
   std::string use_trash(std::size_t node);
   [[nodiscard]] std::vector<deleted_topic> trash_seen_by(std::size_t node) const;

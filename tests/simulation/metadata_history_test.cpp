@@ -26,7 +26,7 @@ TEST_CASE("rare histories of the metadata keep their promises") {
   // Changed and changed back without revisions; a new node is stopped before its first marker; a
   // deleted topic with a later clock; a node is stopped between its answer and its removals;
   // ZooKeeper is rolled back to that moment.
-  const auto seed = GENERATE(1'021'276U, 1'052'299U, 1'056'974U, 1'067'816U, 97'944U);
+  const auto seed = GENERATE(1'021'276U, 1'052'299U, 1'056'974U, 1'067'816U, 97'944U, 1'197U);
   CHECK(run_metadata_history(seed, metadata_mistake::none).broken.value_or("").empty());
 }
 

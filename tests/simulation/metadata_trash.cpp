@@ -41,12 +41,17 @@ std::optional<topic_record> changeable(const std::string& text) {
 
 } // namespace
 
+bool metadata_clients::knows(std::size_t node, const std::string& key, topic_id id) const {
+  const auto seen = changeable(world_.seen_by(node, key));
+  return seen && seen->id == id;
+}
+
 std::string metadata_clients::use_trash(std::size_t node) {
   const auto key = any_key(topic_prefix);
   if (!key)
     return create_topic(node);
   auto record = changeable(world_.recorded(*key));
-  if (!record || !changeable(world_.seen_by(node, *key)))
+  if (!record || !knows(node, *key, record->id))
     return {};
   const bool restores = record->deletion.has_value();
   if (!record->deletion)

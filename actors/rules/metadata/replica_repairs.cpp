@@ -63,6 +63,13 @@ void replica::repair(const std::string& key, sync_requests& to) {
       return compare(key);
     }
   }
+  // The topic has moved to a name that this replica gives to another one until it is in step.
+  const auto is_later = [own](const auto& each) {
+    return each.second.facts.id == own->facts.id && each.second.facts.rank > own->facts.rank;
+  };
+  if (of.missing == absence::unproven && own != nullptr && theirs == nullptr && !is_in_step_ &&
+      own->facts.rank.renames > 0 && std::ranges::any_of(coordinators_, is_later))
+    return void(disputed_.erase(key));
   to.writes.push_back({key, theirs ? theirs->version : 0, own ? own->text : std::string{}});
 }
 
