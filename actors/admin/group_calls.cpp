@@ -5,6 +5,7 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "actors/session/filter_checks.hpp"
+#include "storage/amqp/names.hpp"
 #include "storage/model/group_settings.hpp"
 
 namespace waybill {
@@ -74,7 +75,8 @@ void serve(const model::configure_group_request& request, const plain_reply& rep
       !name.empty() && !reply.node().has_version(cluster_version_0_4))
     return reply.refuse(needs_version(cluster_version_0_4, "the group setting " + name));
   if (const auto given = request.policy.further.find("claims_nothing");
-      request.group == "queue" && given != request.policy.further.end() && given->second == "true")
+      request.group == amqp::queue_group && given != request.policy.further.end() &&
+      given->second == "true")
     return reply.refuse({ec::bad_argument, "a queue's own group cannot claim nothing: its "
                                            "acknowledged messages would stay for ever"});
   at_every_leader(

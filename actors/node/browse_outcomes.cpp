@@ -36,8 +36,7 @@ result<void> remove_deleted(browsed_messages& found, const std::vector<offset_ra
   if (deleted.empty())
     return {};
   const auto is_deleted = [&deleted](const auto& message) {
-    const auto range = std::ranges::upper_bound(deleted, message.offset, {}, &offset_range::end);
-    return range != deleted.end() && range->first <= message.offset;
+    return is_in_set(deleted, message.offset);
   };
   std::vector<log_position> entries;
   for (std::size_t i = 0; i < found.found.size(); ++i) {

@@ -2,6 +2,7 @@
 #include "actors/node/story_reader.hpp"
 
 #include "actors/node/offset_log.hpp"
+#include "actors/rules/delivery/offset_ranges.hpp"
 #include "storage/model/compression.hpp"
 #include "storage/model/entry_cache.hpp"
 #include "storage/model/records_codec.hpp"
@@ -152,8 +153,7 @@ result<found_messages> find_messages(const store& data, partition_id partition, 
   if (!dropped)
     return dropped.error();
   const auto is_erased = [erased = data.erased(partition)](message_offset offset) {
-    const auto range = std::ranges::upper_bound(erased, offset, {}, &offset_range::end);
-    return range != erased.end() && range->first <= offset;
+    return is_in_set(erased, offset);
   };
   found_messages found;
   for (auto end = last.value; end > 0;) {

@@ -50,7 +50,7 @@ PARTS = {
     "apps/": None,
     # A room of the rules includes only rooms below it.
     "actors/rules/backup/": rooms("replication/", "delivery/", "books/", "alarms/", "filter/") | AMQP_RECORDS | KAFKA_RECORDS,
-    "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/", "filter/"),
+    "actors/rules/serving/": rooms("replication/", "delivery/", "books/", "alarms/", "filter/") | {"storage/amqp/names.hpp"},
     "actors/rules/replication/": rooms("delivery/", "books/", "alarms/"),
     "actors/rules/access/": rooms("delivery/"),
     "actors/rules/filter/": RULES | AMQP_RECORDS,
@@ -61,7 +61,7 @@ PARTS = {
     "actors/rules/metadata/": RULES,
     "actors/rules/": RULES,
     "actors/access/": JOBS | STORE | TLS | AMQP_RECORDS | {"actors/", "config/limits.hpp", "tls/sha256.hpp"},
-    "actors/admin/": RULES | MODEL | KAFKA_RECORDS | {"actors/", "config/lent_thread.hpp"},
+    "actors/admin/": RULES | MODEL | KAFKA_RECORDS | {"actors/", "config/lent_thread.hpp", "storage/amqp/names.hpp"},
     "actors/links/": STORE | TLS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "actors/": RULES | AMQP_RECORDS | KAFKA_RECORDS | {"actors/", "config/link_limits.hpp", "config/lent_thread.hpp"},
     "config/": NOUNS,

@@ -23,24 +23,20 @@ void layout_host::ends(const failure& /*told*/) {
 }
 
 void layout_host::compaction_held(const std::string& text) {
-  const bool is_raised = !text.empty();
-  if (!std::exchange(has_held_alarm_, is_raised) && !is_raised)
-    return;
-  raise_alarm(*scope_.self,
-              {"compaction-held", scope_.name(), alarm_level::warning,
-               served_.lead().subject() + " " +
-                   (is_raised ? text : "has no idle Kafka group on this node any more"),
-               is_raised});
+  set_alarm(held_alarm_, text, "has no idle Kafka group on this node any more");
 }
 
 void layout_host::lacks_groups(const std::string& text) {
-  const bool is_raised = !text.empty();
-  if (!std::exchange(has_groups_alarm_, is_raised) && !is_raised)
-    return;
-  raise_alarm(*scope_.self, {"groups-missing", scope_.name(), alarm_level::warning,
-                             served_.lead().subject() + " " +
-                                 (is_raised ? text : "no longer waits for groups on this node"),
-                             is_raised});
+  set_alarm(groups_alarm_, text, "no longer waits for groups on this node");
+}
+
+/// An empty `text` clears the alarm.
+void layout_host::set_alarm(standing_alarm& alarm, const std::string& text,
+                            const char* when_cleared) const {
+  if (!text.empty())
+    alarm.raise(served_.lead().subject() + " " + text);
+  else if (alarm.is_raised())
+    alarm.take_back(served_.lead().subject() + " " + when_cleared);
 }
 
 void layout_host::ask_parent(std::uint32_t parent, const parent_request& request,

@@ -2,6 +2,7 @@
 // node's compactor.
 #pragma once
 
+#include "actors/limit_gauge.hpp"
 #include "actors/partition/leading/leader_scope.hpp"
 #include "actors/rules/serving/served_partition.hpp"
 
@@ -19,6 +20,7 @@ private:
   void ends(const failure& /*told*/) override;
   void lacks_groups(const std::string& text) override;
   void compaction_held(const std::string& text) override;
+  void set_alarm(standing_alarm& alarm, const std::string& text, const char* when_cleared) const;
 
   void ask_parent(std::uint32_t parent, const parent_request& request,
                   host_answer<parent_response> then) override;
@@ -36,7 +38,11 @@ private:
   const leader_scope& scope_;
   const served_partition& served_;
   std::optional<milliseconds> unborn_since_; ///< none once the supervisor knows why it waits
-  bool has_compaction_alarm_ = false, has_groups_alarm_ = false, has_held_alarm_ = false;
+  bool has_compaction_alarm_ = false;
+  standing_alarm groups_alarm_{alarms_of(*scope_.self), "groups-missing", scope_.name(),
+                               alarm_level::warning};
+  standing_alarm held_alarm_{alarms_of(*scope_.self), "compaction-held", scope_.name(),
+                             alarm_level::warning};
 };
 
 } // namespace waybill

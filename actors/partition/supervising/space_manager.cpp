@@ -22,14 +22,6 @@ constexpr milliseconds plan_latency{4'000};
 constexpr milliseconds plan_interval{5'000};
 constexpr milliseconds history_reach_min = std::chrono::days{1};
 
-/// An automatic deletion gives way as early as the items of routine causes.
-trash_usage usage_of(const deleted_topic& topic) {
-  return {{topic.id, 0},
-          {.cause = topic.is_automatic ? discard_cause::group_expired : discard_cause::none,
-           .bytes = topic.bytes_here,
-           .discarded = topic.deleted}};
-}
-
 } // namespace
 
 space_manager::space_manager(partition_supervisor_state& all)
@@ -41,8 +33,7 @@ disk_space space_manager::measure_disk() {
   const auto& node = *all_.scope.node;
   const auto now = all_.scope.now().steady;
   const auto written = node.data->counters().bytes_written;
-  const auto elapsed = std::max(now - looked_at_, milliseconds{100});
-  if (elapsed >= milliseconds{400}) {
+  if (const auto elapsed = now - looked_at_; elapsed >= milliseconds{400}) {
     const auto rate = (written - bytes_written_) / static_cast<std::uint64_t>(elapsed.count());
     incoming_ = std::max(incoming_ / 8 * 7, rate * plan_latency.count());
     looked_at_ = now;
@@ -76,40 +67,28 @@ bool space_manager::is_plan_due(const disk_space& disk, const std::vector<trash_
   const auto& node = *all_.scope.node;
   const auto counters = node.data->counters();
   const auto made = counters.generations + counters.generations_destroyed;
-  std::uint64_t bytes = 0;
-  std::uint64_t letters = 0;
-  for (const auto& each : trash) {
-    bytes += each.item.bytes;
-    letters += each.item.dead_letters;
-  }
   return std::exchange(generations_made_, made) != made || is_short(disk) ||
          all_.scope.now().steady >= next_plan_at_ ||
-         bytes > trash_bytes_max(node.bounds.trash, disk) ||
-         letters > node.bounds.trash.dead_letters_max;
+         excess_of(trash, node.bounds.trash, disk) != trash_excess{};
 }
 
-/// A deleted topic may have been restored while this node's settings are in doubt, so none goes.
 void space_manager::look() {
   const auto& node = *all_.scope.node;
-  auto topics = all_.trash.staying();
+  const auto topics = all_.trash.staying();
   auto trash = node.data->trash();
   std::erase_if(trash, [this](const trash_usage& each) { // these count with their topic
     return all_.topics.in_trash().contains(each.partition.topic);
   });
   report(trash, topics);
-  if (!node.coordinator_up || all_.topics.is_in_doubt())
-    topics.clear();
   const auto disk = measure_disk();
   const auto now = all_.scope.now();
   if (history_short_.is_raised() && now.steady >= history_short_until_)
     history_short_.take_back("history reaches back a day again, or as far as its topics ask");
-  auto leaving = plan_departures(
-      topics,
-      {node.bounds.partitions.partitions_total_max, trash_bytes_max(node.bounds.trash, disk)},
-      now.wall);
-  for (const auto& each : topics)
-    if (std::ranges::find(leaving, each.id, &departure::id) == leaving.end())
-      trash.push_back(usage_of(each));
+  const deleted_topic_limits most{node.bounds.partitions.partitions_total_max,
+                                  trash_bytes_max(node.bounds.trash, disk),
+                                  !node.coordinator_up || all_.topics.is_in_doubt()};
+  auto leaving = plan_departures(topics, most, now.wall);
+  std::ranges::copy(evictable_topics(topics, most, leaving), std::back_inserter(trash));
   for (const auto& each : node.data->refused_history())
     cut_history(each.partition, each.history_end);
   if (is_plan_due(disk, trash)) {
@@ -127,8 +106,9 @@ void space_manager::look() {
   }
   for (const auto& each : all_.trash.let_go(std::move(leaving)))
     if (each.cause != departure_cause::expired)
-      count_eviction("the deleted topic " + each.name,
-                     usage_of(*std::ranges::find(topics, each.id, &deleted_topic::id)).item.cause);
+      count_eviction(
+          "the deleted topic " + each.name,
+          as_trash_item(*std::ranges::find(topics, each.id, &deleted_topic::id)).item.cause);
 }
 
 /// Only a leader can let go, so the plan must find its space elsewhere.

@@ -46,6 +46,11 @@ offset_ranges without(const offset_ranges& a, const offset_ranges& b) {
   return rest;
 }
 
+bool is_in_set(const offset_ranges& set, message_offset offset) {
+  const auto range = std::ranges::upper_bound(set, offset, {}, &offset_range::end);
+  return range != set.end() && range->first <= offset;
+}
+
 tally tally_of(const std::vector<offset_range>& ranges) {
   tally all;
   for (const auto& each : ranges)

@@ -18,6 +18,7 @@ void add_behind(offset_ranges& to, const offset_range& r);
 [[nodiscard]] offset_ranges to_set(std::vector<offset_range> ranges);
 [[nodiscard]] offset_ranges common(const offset_ranges& a, const offset_ranges& b);
 [[nodiscard]] offset_ranges without(const offset_ranges& a, const offset_ranges& b);
+[[nodiscard]] bool is_in_set(const offset_ranges& set, message_offset offset);
 /// An offset that lies in two ranges counts twice.
 [[nodiscard]] tally tally_of(const std::vector<offset_range>& ranges);
 

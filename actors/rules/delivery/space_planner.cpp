@@ -73,8 +73,8 @@ private:
   const disk_space& disk_;
   std::vector<std::uint64_t> live_; ///< of each generation, after the plan so far
   std::uint64_t percent_ = 0;       ///< the live share below which the store rewrites
-  std::uint64_t bytes_excess_ = 0, letters_excess_ = 0; ///< of the trash, beyond its limits
-  std::uint64_t letters_freed_ = 0;                     ///< bytes, outside the journal
+  trash_excess excess_;
+  std::uint64_t letters_freed_ = 0; ///< bytes, outside the journal
   space_plan plan_;
 };
 
@@ -168,7 +168,7 @@ void space_planning::evict_class(std::vector<const trash_usage*> items, trash_cl
   auto missing = !is_precious      ? shortage(2 * disk_.free_min)
                  : disk_.is_needed ? shortage(disk_.free_min / 4 * 5)
                                    : 0;
-  if (missing == 0 && bytes_excess_ == 0 && letters_excess_ == 0)
+  if (missing == 0 && excess_.bytes == 0 && excess_.letters == 0)
     return;
   order_for_eviction(items, kind);
   std::vector<spread> spreads;
@@ -185,7 +185,7 @@ void space_planning::evict_class(std::vector<const trash_usage*> items, trash_cl
   for (std::size_t i = 0; i < items.size(); ++i) {
     const auto& item = items[i]->item;
     const auto most =
-        std::max({ratio(bytes_excess_, item.bytes), ratio(letters_excess_, item.dead_letters),
+        std::max({ratio(excess_.bytes, item.bytes), ratio(excess_.letters, item.dead_letters),
                   gain_left < gain_bytes_min ? 0.0 : ratio(missing, gains[i])});
     gain_left -= gains[i];
     if (most <= 0)
@@ -196,8 +196,8 @@ void space_planning::evict_class(std::vector<const trash_usage*> items, trash_cl
       offsets.end.value =
           offsets.first.value + static_cast<std::uint64_t>(std::ceil(length * share));
     plan_.evictions.push_back({*items[i], offsets});
-    bytes_excess_ = excess_over(bytes_excess_, item.bytes);
-    letters_excess_ = excess_over(letters_excess_, item.dead_letters);
+    excess_.bytes = excess_over(excess_.bytes, item.bytes);
+    excess_.letters = excess_over(excess_.letters, item.dead_letters);
     missing = excess_over(missing, gains[i]);
     for (const auto& [generation, bytes] : spreads[i])
       live_[generation] = excess_over(live_[generation], bytes);
@@ -207,16 +207,10 @@ void space_planning::evict_class(std::vector<const trash_usage*> items, trash_cl
 
 void space_planning::evict_trash(std::span<const trash_usage> trash) {
   std::map<trash_class, std::vector<const trash_usage*>> classes;
-  std::uint64_t bytes = 0;
-  std::uint64_t letters = 0;
   for (const auto& each : trash)
-    if (const auto kind = class_of(each.item); kind != trash_class::never) {
+    if (const auto kind = class_of(each.item); kind != trash_class::never)
       classes[kind].push_back(&each);
-      bytes += each.item.bytes;
-      letters += each.item.dead_letters;
-    }
-  bytes_excess_ = excess_over(bytes, trash_bytes_max(bounds_.trash, disk_));
-  letters_excess_ = excess_over(letters, bounds_.trash.dead_letters_max);
+  excess_ = excess_of(trash, bounds_.trash, disk_);
   for (auto& [kind, items] : classes)
     evict_class(std::move(items), kind);
 }
@@ -229,6 +223,19 @@ std::uint64_t trash_bytes_max(const trash_limits& limits, const disk_space& disk
 
 std::uint64_t history_bytes_max(const storage_limits& limits, const disk_space& disk) {
   return limits.history_bytes == automatic_bytes ? disk.size / 5 * 2 : limits.history_bytes;
+}
+
+trash_excess excess_of(std::span<const trash_usage> trash, const trash_limits& limits,
+                       const disk_space& disk) {
+  std::uint64_t bytes = 0;
+  std::uint64_t letters = 0;
+  for (const auto& each : trash)
+    if (class_of(each.item) != trash_class::never) {
+      bytes += each.item.bytes;
+      letters += each.item.dead_letters;
+    }
+  return {excess_over(bytes, trash_bytes_max(limits, disk)),
+          excess_over(letters, limits.dead_letters_max)};
 }
 
 bool is_short(const disk_space& disk) { return disk.free < 2 * disk.free_min + disk.incoming; }

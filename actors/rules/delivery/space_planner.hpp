@@ -36,6 +36,13 @@ struct space_plan {
 /// `trash.bytes-max` and `storage.history-bytes`, or their defaults for this disk.
 [[nodiscard]] std::uint64_t trash_bytes_max(const trash_limits& limits, const disk_space& disk);
 [[nodiscard]] std::uint64_t history_bytes_max(const storage_limits& limits, const disk_space& disk);
+/// What the trash has beyond its limits.
+struct trash_excess {
+  std::uint64_t bytes = 0, letters = 0;
+  friend bool operator==(const trash_excess&, const trash_excess&) = default;
+};
+[[nodiscard]] trash_excess excess_of(std::span<const trash_usage> trash, const trash_limits& limits,
+                                     const disk_space& disk);
 /// Below twice `free_min`, now or soon.
 [[nodiscard]] bool is_short(const disk_space& disk);
 

@@ -230,7 +230,7 @@ void follower_streams::read_for(follower_place& f, const log_position& after) {
       leader_.look_soon();
       return leader_.cannot_read(piece.error());
     }
-    if (f.stream_number != stream || !f.follows)
+    if (f.stream_number != stream || !f.follows || !f.stream.is_begun())
       return replicate(f);
     const auto next = entries_behind(after, **piece);
     if (next.empty())
