@@ -18,7 +18,7 @@
   /* replication, and what nodes say to each other */                                              \
   X(replica_name, 2)                                                                               \
   X(replication, 6)                                                                                \
-  X(replica_answer, 8)                                                                             \
+  X(replica_answer, 9, 8)                                                                          \
   X(epoch_begin, 4)                                                                                \
   X(follow_request, 7)                                                                             \
   X(following, 5)                                                                                  \
@@ -106,7 +106,9 @@
   X(parent_request, 3)                                                                             \
   X(inherited_group, 2)                                                                            \
   X(closed_gate, 3)                                                                                \
-  X(parent_response, 4)                                                                            \
+  X(discard_terms, 6)                                                                              \
+  X(removed_group, 2)                                                                              \
+  X(parent_response, 5, 4)                                                                         \
   X(compaction_view, 5)                                                                            \
   X(audited_compaction, 6)                                                                         \
   /* the trash */                                                                                  \
@@ -116,7 +118,7 @@
   X(partition_contents, 4)                                                                         \
   X(trash_request, 8)                                                                              \
   X(history_view, 4)                                                                               \
-  X(trash_result, 10, 8)                                                                           \
+  X(trash_result, 11, 8)                                                                           \
   /* backups */                                                                                    \
   X(log_point, 3)                                                                                  \
   X(log_slice, 5)                                                                                  \

@@ -455,6 +455,8 @@ struct TrashItem {
   policy @6 :Policy;    # of a removed group
   logEnd @7 :UInt64;    # when that group was removed
   pinnedBytes @8 :UInt64;   # an estimate of this replica; not replicated
+  purged @9 :List(OffsetRange);       # format 5: as `purged` of the removed group
+  passedOver @10 :List(OffsetRange);  # format 5: what that group did not get when it was created again
 }
 
 struct EndedItem {

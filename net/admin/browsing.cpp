@@ -39,7 +39,8 @@ std::string gap_text(const std::string& topic, const browse_gap& gap) {
       is_one ? " was deleted: " : " to " + grouped(gap.messages.end.value - 1) + " were deleted: ";
   if (gap.maybe_unread)
     return text + "settled by every group, or removed by the topic's retention.";
-  return text + "every group had settled " + (is_one ? "it." : "them.");
+  return text + "every group had settled " + (is_one ? "it, or it was" : "them, or they were") +
+         " purged.";
 }
 
 std::string uncommitted_word(transaction_state state) {

@@ -7,7 +7,7 @@
 
 namespace waybill::admin {
 
-/// `orders/2: 0 to 12,004 are gone: every group had settled them.`
+/// `orders/2: 0 to 12,004 were deleted: every group had settled them, or they were purged.`
 [[nodiscard]] std::string gap_text(const std::string& topic, const browse_gap& gap);
 /// For JSON: `undecided`, `rolled-back` or `unknown`; empty for `committed`.
 [[nodiscard]] std::string uncommitted_word(transaction_state state);

@@ -20,13 +20,16 @@ std::vector<purged> purge_all(admin_api& depot, const purge_wish& s, std::uint32
   return all;
 }
 
-purge_sums sums_of(const std::vector<purged>& partitions, const topic_info& topic) {
+purge_sums sums_of(const purge_wish& s, const std::vector<purged>& partitions,
+                   const topic_info& topic) {
   purge_sums all;
   for (const auto& each : partitions)
     all.add(each);
   std::uint64_t in_topic = 0;
-  for (const auto& p : topic.partitions)
+  for (const auto& p : topic.partitions) {
     in_topic += p.transactions.undecided;
+    all.history += s.group.empty() && s.how == disposal::permanent ? p.history.messages : 0;
+  }
   for (const auto& each : all.groups) {
     const auto found = std::ranges::find(topic.backlog, each.group, &group_backlog::group);
     all.undecided +=
@@ -40,7 +43,7 @@ struct purged_topic {
   bool dry_run = false;
   std::uint64_t messages = 0;
   std::vector<purged::part> groups;
-  std::uint64_t undecided = 0;
+  std::uint64_t undecided = 0, history = 0;
 };
 WAYBILL_TABLE(
     purged_topic, "TopicPurged", "",
@@ -51,6 +54,7 @@ WAYBILL_TABLE(
         WAYBILL_JSON(groups, "groups"),
         WAYBILL_JSON(undecided, "undecided",
                      "At most this many of the purged messages are undecided transactions"),
+        WAYBILL_JSON(history, "history", "Settled messages that a permanent purge takes too"),
     });
 
 } // namespace
@@ -73,13 +77,14 @@ purge_sums purge_topic(admin_api& depot, const purge_wish& s, const topic_info& 
   const auto partitions = static_cast<std::uint32_t>(topic.partitions.size());
   const auto looked = purge_all(depot, s, partitions, nullptr);
   if (s.dry_run)
-    return sums_of(looked, topic);
-  agree(sums_of(looked, topic));
-  return sums_of(purge_all(depot, s, partitions, &looked), topic);
+    return sums_of(s, looked, topic);
+  agree(sums_of(s, looked, topic));
+  return sums_of(s, purge_all(depot, s, partitions, &looked), topic);
 }
 
 json purged_json(const purge_wish& s, const purge_sums& all) {
-  return json_of(purged_topic{s.topic, s.dry_run, all.messages, all.groups, all.undecided});
+  return json_of(
+      purged_topic{s.topic, s.dry_run, all.messages, all.groups, all.undecided, all.history});
 }
 
 void add_purge_schemas(schema_set& to) { to.add<purged_topic>(); }

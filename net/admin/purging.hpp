@@ -16,6 +16,7 @@ struct purge_sums {
   std::vector<purged::part> groups;
   std::uint64_t messages = 0, skipped = 0;
   std::uint64_t undecided = 0; ///< at most so many of `messages` are undecided transactions
+  std::uint64_t history = 0;   ///< settled messages that go too
   void add(const purged& partition);
 };
 

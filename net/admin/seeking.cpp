@@ -190,7 +190,7 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
   const auto settled =
       counted(count, "message") + (count == 1 ? " was" : " were") + " settled by every group";
   if (topic.history > keep)
-    return settled + ", and the topic's history does not reach that far" +
+    return settled + " or purged, and the topic's history does not have them" +
            (history_of_topic(topic).is_cut ? ": a lack of space has shortened it." : ".");
   return settled + (keep > milliseconds{0}
                         ? " and not kept: --keep is " + to_string(keep) +

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 #include <charconv>
+#include <map>
+#include <set>
 
 namespace waybill::admin {
 
@@ -56,6 +58,17 @@ int routine_rank(const trash_item_info& item) {
   return 0;
 }
 
+/// A removed group comes last, so that it gets what the others' items have brought back meanwhile.
+trash_items in_order_of_restore(trash_items oldest_first) {
+  std::set<std::string> removed;
+  for (const auto& each : oldest_first)
+    if (each.kind == "group")
+      removed.insert(each.group);
+  std::ranges::stable_partition(
+      oldest_first, [&removed](const auto& each) { return !removed.contains(each.group); });
+  return oldest_first;
+}
+
 trash_items chosen_items(admin_api& client, const restore_request& request) {
   auto listed = client.list_trash(request.topic);
   auto& all = listed.items;
@@ -86,7 +99,7 @@ trash_items chosen_items(admin_api& client, const restore_request& request) {
   if (!inside.empty()) {
     const auto first = routine_rank(*std::ranges::min_element(inside, {}, routine_rank));
     std::erase_if(inside, [first](const auto& each) { return routine_rank(each) > first; });
-    return {inside.rbegin(), inside.rend()};
+    return in_order_of_restore({inside.rbegin(), inside.rend()});
   }
   if (!deleted.empty())
     return {deleted.front()};
@@ -96,6 +109,33 @@ trash_items chosen_items(admin_api& client, const restore_request& request) {
       {ec::not_found, "the trash has nothing of " +
                           (request.group.empty() ? "" : "group " + request.group + " of ") +
                           "topic " + request.topic + "; `waybill trash list` shows what is there"}};
+}
+
+/// A partition's item may have left the trash early, and release 0.3.0 made none without a backlog.
+/// The group is created there, so that it misses no later messages.
+void complete_groups(admin_api& client, restore_report& report) {
+  std::map<std::string, std::set<std::uint32_t>> places;
+  for (const auto& each : report.items)
+    if (each.item.kind == "group" && each.item.partition)
+      places[each.item.group].insert(*each.item.partition);
+  if (places.empty())
+    return;
+  const auto count = client.describe_topic(report.topic).partitions.size();
+  const auto groups = client.list_groups(report.topic);
+  for (auto& [name, partitions] : places) {
+    const auto group = std::ranges::find(groups, name, &group_info::name);
+    if (group != groups.end())
+      for (const auto& each : group->partitions)
+        partitions.insert(each.partition);
+    if (partitions.size() >= count)
+      continue;
+    if (group != groups.end() && !report.dry_run && report.refused == 0)
+      client.set_group(report.topic, name, group->policy);
+    report.missing.push_back("The trash has no item of group " + name + " for " +
+                             counted(count - partitions.size(), "partition") +
+                             ", so it starts there as a new group: `waybill group seek` reaches "
+                             "what the topic's history has.");
+  }
 }
 
 std::optional<shown_failure> refusal_of(const restore_outcome& outcome) {
@@ -165,6 +205,8 @@ restore_report restore_from_trash(admin_api& client, const restore_request& requ
   }
   if (report.refused == report.items.size())
     throw client_error{*report.items.front().refusal};
+  if (request.item.empty() && request.how.to.empty() && !untried)
+    complete_groups(client, report);
   return report;
 }
 

@@ -427,6 +427,9 @@ struct trash_label {
       0; ///< about so many of its messages only fill the gaps between the others
   std::optional<group_policy> policy{}; ///< of a removed group, like the log's end at that time
   message_offset log_end{};
+  std::vector<offset_range> purged{}; ///< that no seek of the removed group brought back
+  /// From `log_end` on, what the group did not get when it was created again.
+  std::vector<offset_range> passed_over{};
   friend bool operator==(const trash_label&, const trash_label&) = default;
 };
 struct trash_item {

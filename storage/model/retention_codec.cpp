@@ -92,7 +92,9 @@ bool needs_format_5(const partition_snapshot& state) {
     return each.policy.claims_nothing || !each.purged.empty();
   };
   const auto of_item = [](const trash_item& each) {
-    return is_of_format_5(each.label.terms) || (each.messages.empty() && each.dead_letters.empty());
+    return is_of_format_5(each.label.terms) ||
+           (each.messages.empty() && each.dead_letters.empty()) || !each.label.purged.empty() ||
+           !each.label.passed_over.empty();
   };
   return state.history != history_snapshot{} || std::ranges::any_of(state.groups, of_group) ||
          std::ranges::any_of(state.trash.items, of_item);

@@ -31,6 +31,10 @@ void put_item(format::TrashItem::Builder out, const trash_item& from) {
   detail::put_ranges(out.initMessages(detail::size_of(from.messages)), from.messages);
   detail::put_ranges(out.initDeadLetters(detail::size_of(from.dead_letters)), from.dead_letters);
   out.setPinnedBytes(from.pinned_bytes);
+  if (!label.purged.empty())
+    detail::put_ranges(out.initPurged(detail::size_of(label.purged)), label.purged);
+  if (!label.passed_over.empty())
+    detail::put_ranges(out.initPassedOver(detail::size_of(label.passed_over)), label.passed_over);
 }
 
 trash_item take_item(format::TrashItem::Reader in) {
@@ -39,7 +43,9 @@ trash_item take_item(format::TrashItem::Reader in) {
            .terms = detail::take(in.getDiscard()),
            .bridged = in.getBridged(),
            .policy = in.hasPolicy() ? std::optional{detail::take(in.getPolicy())} : std::nullopt,
-           .log_end = message_offset{in.getLogEnd()}},
+           .log_end = message_offset{in.getLogEnd()},
+           .purged = detail::take_ranges(in.getPurged()),
+           .passed_over = detail::take_ranges(in.getPassedOver())},
           detail::take_ranges(in.getMessages()),
           detail::take_ranges(in.getDeadLetters()),
           in.getPinnedBytes()};

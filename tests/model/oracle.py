@@ -51,6 +51,7 @@ class Debt:
     message: Message
     excuses: set[str] = dataclasses.field(default_factory=set)
     may_be_gone: bool = False  # from the group that it began in, without a client's knowledge
+    is_replayed: bool = False  # only history had it when the group sought back
 
     def is_open(self) -> bool:
         return self.message.state == CONFIRMED and not self.excuses
@@ -140,7 +141,7 @@ class Topic:
     def for_new_groups(self) -> list[Message]:
         """consuming.md, "Where a new group starts". `ever_dead` must be up to date."""
         numbers = {number for group in self.everybody() for number, debt in group.debts.items()
-                   if not debt.may_be_gone and all(each.startswith("seek") for each in debt.excuses)}
+                   if not debt.may_be_gone and not debt.is_replayed and all(each.startswith("seek") for each in debt.excuses)}
         return self.lasting(numbers)
 
     def in_history(self) -> list[Message]:
@@ -164,7 +165,7 @@ class Topic:
         group = self.groups.pop(name)
         is_last = not self.groups and not self.has_outsiders
         self.unread.debts = {number: Debt(debt.message) for number, debt in group.debts.items()
-                             if is_last and not debt.excuses and not debt.may_be_gone}
+                             if is_last and not debt.excuses and not debt.may_be_gone and not debt.is_replayed}
         group.excuse(DELETED)
 
     def keep(self, has_keep: bool, is_compacted: bool) -> None:
@@ -211,7 +212,7 @@ class Topic:
         group = self.groups[name]
         stored = {each.number for each in self.for_new_groups()} if name != QUEUE else set()
         for message in [each for each in self.in_history() if each.number not in group.hidden]:
-            group.debts.setdefault(message.number, Debt(message))
+            group.debts.setdefault(message.number, Debt(message)).is_replayed |= message.number not in stored
             stored.add(message.number)
         for number, debt in group.debts.items():
             debt.excuses.discard(f"seek {self.name}/{name}")

@@ -167,6 +167,12 @@ class History(Case):
         self.assertEqual((self.owed("orders/old"), self.owed("orders/new")), ([], []))
         self.assertEqual((self.replayed(topic, "new"), self.replayed(topic, "old")), ([1], [1]))
 
+    def test_a_replay_is_not_passed_on(self) -> None:
+        topic = self.settled(self.topic("old"))
+        self.assertEqual(self.replayed(topic, "old"), [1])
+        topic.create_group("new")
+        self.assertEqual(self.owed("orders/new"), [])
+
     def test_it_has_only_what_came_since_it_was_last_off(self) -> None:
         topic = self.settled(self.topic("a"))
         for wanted in False, True:

@@ -109,6 +109,9 @@ def a_purge_hides_messages_from_those_it_is_for(node: Node) -> None:
     node.waybill.call("topic", "purge", "purged", "--group", "billing", "--yes")
     must("only its group loses them", [reopened(node, "purged", each) for each in ("billing", "shipping")] == [0, 100])
     consumed(node, "purged", "shipping")
+    said = node.waybill.call("topic", "purge", "purged", "--permanent", "--dry-run")
+    must("a dry run counts the history", "100 settled messages" in said, said)
+    must("it is not purged unasked", node.waybill.try_call("topic", "purge", "purged", "--permanent")[0] != 0)
     node.waybill.call("topic", "purge", "purged", "--permanent", "--yes")
     must("a permanent one for all ends the history", reopened(node, "purged", "shipping") == 0 and not values(node, "purged"))
 
@@ -257,6 +260,67 @@ def a_restored_group_returns_in_every_partition(node: Node) -> None:
     must("it has its filter, and gets what came before, meanwhile and afterwards", got == ORDERS, got)
 
 
+def it_returns_in_added_partitions_too(node: Node) -> None:
+    create(node, "widened", groups=["billing", "shipping"], lines=ORDERS[:10])
+    node.waybill.call("group", "delete", "widened", "billing", "--yes")
+    node.waybill.call("topic", "set", "widened", "--partitions", "4")
+    node.waybill.call("publish", "widened", "--key-field", "1", lines=ORDERS[10:])
+    consumed(node, "widened", "shipping")
+    node.waybill.call("trash", "restore", "widened")
+    must("it gets what the new partitions took meanwhile", sorted(consumed(node, "widened", "billing")) == ORDERS)
+
+
+def a_worker_that_restarts_does_not_spoil_the_undo(node: Node) -> None:
+    for topic, others in ("respawned", ["shipping"]), ("alone", []):
+        create(node, topic, groups=others)
+        node.waybill.call("group", "set", topic, "billing", "--attempts", "77")
+        node.waybill.call("publish", topic, lines=ORDERS[:10])
+        node.waybill.call("group", "delete", topic, "billing", "--yes")
+        node.waybill.call("publish", topic, lines=ORDERS[10:99])
+        for group in others:
+            consumed(node, topic, group, 99)
+        node.waybill.call("publish", topic, lines=ORDERS[99:])
+        got = consumed(node, topic, "billing", 1)
+        node.waybill.call("trash", "restore", topic)
+        must("it has its settings", "77" in node.waybill.call("group", "describe", topic, "billing"))
+        must("it gets every message once", sorted(got + consumed(node, topic, "billing", 99)) == ORDERS)
+
+
+def settings_that_were_set_again_stay_and_are_named(node: Node) -> None:
+    create(node, "reset-up", groups=["billing", "shipping"], lines=ORDERS)
+    node.waybill.call("group", "delete", "reset-up", "billing", "--yes")
+    consumed(node, "reset-up", "shipping")
+    node.waybill.call("group", "set", "reset-up", "billing", "--attempts", "5")
+    status, said = node.waybill.try_call("trash", "restore", "reset-up")
+    must("the restore says what differs", status == 1 and "another attempts" in " ".join(said.split()), said)
+    must("the messages are back", consumed(node, "reset-up", "billing") == ORDERS)
+
+
+def a_purge_after_a_deletion_is_undone_for_both(node: Node) -> None:
+    create(node, "twice", groups=["billing", "shipping"], lines=ORDERS[:10])
+    node.waybill.call("group", "delete", "twice", "billing", "--yes")
+    node.waybill.call("publish", "twice", lines=ORDERS[10:])
+    node.waybill.call("topic", "purge", "twice", "--yes")
+    node.waybill.call("trash", "restore", "twice")
+    must("both get everything", consumed(node, "twice", "billing") == consumed(node, "twice", "shipping") == ORDERS)
+
+
+def a_partition_without_an_item_is_named(node: Node) -> None:
+    create(node, "partial", "--partitions", "2", groups=["billing"])
+    node.waybill.call("group", "delete", "partial", "billing", "--yes")
+    node.waybill.call("trash", "restore", "partial", "--item", "1-1")
+    node.waybill.call("group", "delete", "partial", "billing", "--permanent", "--yes")
+    status, said = node.waybill.try_call("trash", "restore", "partial")
+    must("the restore is not complete", status == 1 and "1 partition" in " ".join(said.split()), said)
+    must("the group misses no later message", len(partitions(node, "partial", "billing")) == 2)
+
+
+def a_purge_of_a_queues_group_is_one_of_its_topic(node: Node) -> None:
+    create(node, "jobs", groups=["queue"], lines=ORDERS)
+    node.waybill.call("topic", "purge", "jobs", "--group", "queue", "--permanent", "--yes")
+    must("nothing shows the messages", ORDERS[0] not in node.waybill.try_call("browse", "jobs")[1])
+
+
 def a_restore_leaves_a_deleted_groups_item(node: Node) -> None:
     create(node, "retained", groups=["billing"])
     node.waybill.call("group", "set", "retained", "counter", "--kind", "offsets")
@@ -294,7 +358,10 @@ CASES: list[Callable[[Node], AfterRestart | None]] = [
     it_can_be_turned_off, a_purge_hides_messages_from_those_it_is_for, a_copy_claims_nothing,
     expired_messages_make_room_without_a_group, a_group_without_a_commit_is_owed_what_comes, so_it_is_in_an_added_partition,
     a_group_does_not_skip_a_quiet_partition, an_offset_beyond_the_end_is_kept, a_reset_can_be_undone,
-    a_commit_after_a_restart_is_an_ack, a_restored_group_returns_in_every_partition, a_restore_leaves_a_deleted_groups_item]
+    a_commit_after_a_restart_is_an_ack, a_restored_group_returns_in_every_partition, a_restore_leaves_a_deleted_groups_item,
+    it_returns_in_added_partitions_too, a_worker_that_restarts_does_not_spoil_the_undo,
+    settings_that_were_set_again_stay_and_are_named, a_purge_after_a_deletion_is_undone_for_both,
+    a_partition_without_an_item_is_named, a_purge_of_a_queues_group_is_one_of_its_topic]
 
 
 def main() -> None:

@@ -66,6 +66,7 @@ public:
   /// No seek of this group brings these purged messages back, until `unhide`.
   void hide(offset_range range) { purged_.add(range); }
   void unhide(offset_range range) { purged_.remove(range); }
+  [[nodiscard]] const offset_set& hidden() const noexcept { return purged_; }
   /// No seek of this group brings these skipped messages back.
   void forget_skipped(offset_range range);
   /// Gives up the skipped messages that were kept until `due` or earlier: they no longer come back.

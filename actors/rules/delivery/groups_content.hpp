@@ -92,7 +92,7 @@ struct groups_state::content {
   [[nodiscard]] bool is_settled_for_good(message_offset offset) const;
   [[nodiscard]] bool is_settled_for_good(offset_range range) const;
   /// Comes before a group gets what others have settled. A message stays in `settled_by_all` while
-  /// it is history, and while only groups that claim nothing read it again.
+  /// it is history, also while a group replays it.
   void settle_for_good() { settled_by_all = settled_for_new_group(); }
   /// The group's prepared messages that wait for a decision.
   [[nodiscard]] offset_set undecided_in(const group& g) const {
@@ -119,6 +119,7 @@ struct groups_state::content {
   void drop(const retention_record& r, groups_listener* listener);
   void keep(const retention_record& r);
   void keep_history(const retention_record& r);
+  void forget_group_purges();
   /// @param g null only for the scope `topic`
   void hide(group* g, std::span<const offset_range> messages, purge_scope scope);
 
@@ -155,6 +156,9 @@ struct groups_state::content {
   [[nodiscard]] message_offset reopenable_from() const;
   void reopened(group& g, const std::vector<offset_range>& messages, const discard_terms& terms,
                 groups_listener* listener);
+  void replayed(group& g, const std::vector<offset_range>& messages, const discard_terms& terms,
+                groups_listener* listener);
+  void create_as_removed(const group_record& r, groups_listener* listener);
   void restore(const group_record& r, groups_listener* listener);
   void release(const group_record& r);
 

@@ -98,6 +98,7 @@ void groups_state::content::discard(group* g, const discard_request& request) {
   if (removes) {
     label.policy = g->policy();
     label.log_end = next;
+    label.purged = within_label_bound(g->hidden().ranges());
     if (released.empty() && request.dead_letters.empty() && request.scope == purge_scope::group)
       return trash.add_empty(std::move(label));
   }
@@ -138,9 +139,8 @@ void groups_state::content::keep_unclaimed(const group& starting,
     for (const auto& range : each.settled().ranges())
       waiting.remove(range);
   }
-  if (starting.policy().claims_nothing) // it may have read history
-    for (const auto& range : settled_by_all.ranges())
-      waiting.remove(range);
+  for (const auto& range : settled_by_all.ranges()) // it may have replayed history
+    waiting.remove(range);
   unclaimed.unite(waiting);
   ++revivals; // readers wait for delayed ones among them
 }
@@ -176,9 +176,9 @@ void groups_state::content::purge_backlog(const group_record& r) {
   hide(nullptr, discard_backlog(r.start, discard_cause::purge, r.discard), r.scope);
   if (r.scope != purge_scope::topic || r.discard.until != wall_time{})
     return;
-  const offset_range before{message_offset{}, r.start}; // a permanent purge takes history too
-  hide(nullptr, common(history.ranges(next), not_promised(settled_in_common()).inside(before)),
-       r.scope);
+  const offset_range before{message_offset{},
+                            r.start}; // a permanent purge takes settled messages too
+  hide(nullptr, not_promised(settled_in_common()).inside(before), r.scope);
 }
 
 void groups_state::content::forget_rolled_back(std::span<const offset_range> messages) {
@@ -208,8 +208,6 @@ offset_set groups_state::content::out_of_reach_for_new_group() const {
     discarded.emplace(item.label.group, &item.messages);
   for (auto at = groups.begin(); at != groups.end() && !only_in_trash.empty(); ++at) {
     const auto& [name, each] = *at;
-    if (each.policy().claims_nothing)
-      continue;
     if (each.policy().claims_nothing)
       continue;
     auto received = common(only_in_trash, each.settled().inside({each.start_offset(), next}));
@@ -244,8 +242,26 @@ void groups_state::content::reopened(group& g, const std::vector<offset_range>& 
     listener->reopened(g, messages);
 }
 
+/// History that one group replays is no work for a later one.
+void groups_state::content::replayed(group& g, const std::vector<offset_range>& messages,
+                                     const discard_terms& terms, groups_listener* listener) {
+  const auto from_history =
+      without(common(messages, history.ranges(next)), trash.seekable().ranges());
+  const offset_set settled{common(from_history, settled_by_all.ranges())};
+  reopened(g, messages, terms, listener);
+  settled_by_all.unite(settled);
+}
+
 message_offset groups_state::content::reopenable_from() const {
   return std::max(dropped_below, transactions.known_from());
+}
+
+void groups_state::content::create_as_removed(const group_record& r, groups_listener* listener) {
+  const auto* const removed = trash.removal_of(r.group);
+  const auto purged = removed != nullptr ? removed->purged : offset_ranges{};
+  create(r, listener);
+  for (const auto& range : purged)
+    find(r.group)->hide(range);
 }
 
 void groups_state::content::restore(const group_record& r, groups_listener* listener) {
@@ -257,8 +273,9 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   const bool is_empty = item->is_empty();
   const auto messages = item->messages.inside({reopenable_from(), next});
   const auto dead_letters = item->dead_letters.ranges();
+  const auto passed_over = item->label.passed_over;
   if (find(r.group) == nullptr)
-    create(r, listener);
+    create_as_removed(r, listener);
   if (!is_in_place)
     return;
   auto& g = *find(r.group);
@@ -266,18 +283,20 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   if ((is_empty || history.from()) && g.policy().kind == group_kind::offsets &&
       !g.position().offset)
     g.set_position({g.floor()});
-  if (is_empty)
-    return trash.end_if_empty(id, removal_by(r.discard, trash_exit::restored));
-  if (g.policy().claims_nothing)
+  if (g.policy().claims_nothing || !passed_over.empty())
     settle_for_good();
   for (const auto& range : messages)
     g.unhide(range);
   for (const auto& range : dead_letters)
     g.hold_again(range, r.discard.at);
   std::vector<offset_range> again;
-  if (!messages.empty()) {
-    const offset_range rest{messages.front().first, next};
-    again = g.go_back(rest, offset_set{offset_set{messages}.outside(rest)}, {});
+  offset_set wanted{messages};
+  if (!passed_over.empty())
+    wanted.unite(offset_set{without(passed_over, with_unloaded(out_of_reach()).ranges())});
+  if (!wanted.empty()) {
+    const offset_range rest{wanted.first(), next};
+    again = g.go_back(rest, offset_set{wanted.outside(rest)},
+                      passed_over.empty() ? std::span<const addressed_range>{} : addressed);
   }
   for (const auto& range : again) // an expiry that has passed would undo the restore
     for (auto at = timed.lower_bound(range.first); at != timed.end() && at->first < range.end; ++at)
@@ -287,6 +306,8 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   const auto is_it = [id](const trash_label& each) { return each.id == id; };
   trash.remove_messages(is_it, messages, removal_by(r.discard, trash_exit::restored));
   trash.remove_dead_letters(is_it, dead_letters, removal_by(r.discard, trash_exit::restored));
+  if (is_empty)
+    trash.end_if_empty(id, removal_by(r.discard, trash_exit::restored));
 }
 
 void groups_state::content::release(const group_record& r) {

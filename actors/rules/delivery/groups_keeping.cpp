@@ -113,13 +113,11 @@ void groups_state::apply(const retention_record& r, groups_listener* listener) {
     // First, so that what is promised no longer becomes history.
     if (r.history == history_action::keep &&
         (!history().from() || r.history_from < history().from()))
-      me.history.begin(me.settled_for_good(), me.next);
+      me.history.begin(without_ranges(me.settled_for_good(), owed_or_promised()), me.next);
     me.keep(r);
   }
   me.keep_history(r);
-  const auto first_kept = me.first_kept().value_or(me.next);
-  for (auto& [name, each] : me.groups)
-    each.unhide({message_offset{}, first_kept});
+  me.forget_group_purges();
   me.forget_times({message_offset{}, me.next});
   me.prune();
 }
@@ -170,15 +168,27 @@ void groups_state::content::keep_history(const retention_record& r) {
     history.note_cut(r.cut_before);
 }
 
-/// A group remembers its purges only while something keeps their messages.
+/// A group remembers its purges only while a seek can reach their messages, now or after a restore.
+void groups_state::content::forget_group_purges() {
+  if (std::ranges::all_of(groups, [](const auto& each) { return each.second.hidden().empty(); }))
+    return;
+  auto first = out_of_reach().floor();
+  if (const auto discarded = trash.messages(); !discarded.empty())
+    first = std::min(first, discarded.front().first);
+  for (auto& [name, each] : groups)
+    each.unhide({message_offset{}, first});
+}
+
 void groups_state::content::hide(group* g, std::span<const offset_range> messages,
                                  purge_scope scope) {
+  if (scope == purge_scope::group && g != nullptr)
+    forget_group_purges();
   for (auto range : messages) {
     range.end = std::min(range.end, next);
     if (scope == purge_scope::topic)
       history.purge(range);
-    else if (const auto first = first_kept(); scope == purge_scope::group && first)
-      g->hide({std::max(range.first, *first), range.end});
+    else if (scope == purge_scope::group && g != nullptr)
+      g->hide(range);
   }
 }
 

@@ -162,7 +162,14 @@ void groups_state::content::create(const group_record& r, groups_listener* liste
   settle_for_good();
   auto& made = insert(group{r, gone, addressed, next});
   keep_unclaimed(made, waiting);
+  const auto removed = r.scope == purge_scope::group
+                           ? trash.note_recreation(r.group, made.settled(), next)
+                           : std::nullopt;
   reopened(made, made.settled().outside({message_offset{}, next}), {.at = r.discard.at}, nullptr);
+  // The group may have got its whole backlog back, but not all that a person has deleted.
+  if (removed && !is_routine(removed->terms.cause) && trash.find(removed->id) == nullptr &&
+      (removed->policy != r.policy || !removed->passed_over.empty()))
+    trash.add_empty(*removed);
   if (listener)
     listener->created(made);
   forget_times({message_offset{}, next});
@@ -189,7 +196,7 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
     return &each.second == &g || each.second.policy().claims_nothing;
   };
   if (!g.policy().claims_nothing && std::ranges::all_of(groups, is_passive))
-    unclaimed.unite(offset_set{g.settled().outside(all.front())});
+    unclaimed.unite(offset_set{without(g.settled().outside(all.front()), settled_by_all.ranges())});
   if (listener)
     listener->removed(g);
   transactions.parts().forget_group(g.name());
@@ -212,7 +219,7 @@ void groups_state::content::seek(group& g, const group_record& r, groups_listene
   if (listener)
     listener->passed(g, skipped.end);
   forget_times(skipped);
-  reopened(g, again, r.discard, listener);
+  replayed(g, again, r.discard, listener);
 }
 
 seek_effect groups_state::content::effect_of(const group& g, const group_record& seek,
@@ -263,7 +270,7 @@ void groups_state::content::commit(group& g, const group_record& r, groups_liste
   if (!goes_back)
     return;
   settle_for_good();
-  reopened(g, g.reopen({r.start, next}, with_unloaded(out_of_reach()), addressed), r.discard,
+  replayed(g, g.reopen({r.start, next}, with_unloaded(out_of_reach()), addressed), r.discard,
            listener);
 }
 

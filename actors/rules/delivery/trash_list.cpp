@@ -34,9 +34,11 @@ bool gives_way_first(const discard_terms& terms) {
 
 /// Lower ones give way first. A seek's messages stay in their group when its item goes.
 int rank_of(const trash_list::item& of) {
-  if (gives_way_first(of.label.terms) || of.is_empty())
-    return 0;
-  return of.label.terms.cause == discard_cause::seek ? 1 : 2;
+  if (gives_way_first(of.label.terms))
+    return of.is_empty() ? 0 : 1;
+  if (of.label.terms.cause == discard_cause::seek)
+    return 2;
+  return of.is_empty() ? 3 : 4;
 }
 
 void drop_oldest_ranges(offset_set& of, std::uint64_t kept) {
@@ -51,6 +53,13 @@ bool is_restored_in_place(const trash_label& label) {
   const auto cause = label.terms.cause;
   return !label.group.empty() && cause != delete_records && cause != retention &&
          cause != time_to_live && cause != length_limit && cause != filter && cause != rejected;
+}
+
+std::vector<offset_range> within_label_bound(std::vector<offset_range> ranges) {
+  constexpr std::size_t ranges_max = 100;
+  if (ranges.size() > ranges_max)
+    ranges = {{ranges.front().first, ranges.back().end}};
+  return ranges;
 }
 
 trash_item trash_list::item::snapshot() const {
@@ -108,6 +117,17 @@ void trash_list::add(trash_label label, std::span<const offset_range> messages,
   for (const auto& range : dead_letters)
     into.dead_letters.add(range);
   keep_bounds(into);
+}
+
+std::optional<trash_label> trash_list::note_recreation(const std::string& group,
+                                                       const offset_set& settled,
+                                                       message_offset next) {
+  const auto* const removed = removal_of(group);
+  if (removed == nullptr)
+    return std::nullopt;
+  auto& label = items_.at(removed->id).label;
+  label.passed_over = within_label_bound(settled.inside({label.log_end, next}));
+  return label;
 }
 
 /// Routine items go first, so that they do not push out the one accident.
@@ -219,6 +239,13 @@ void trash_list::find_seekable() {
 const trash_list::item* trash_list::find(std::uint64_t id) const {
   const auto found = items_.find(id);
   return found == items_.end() ? nullptr : &found->second;
+}
+
+const trash_label* trash_list::removal_of(const std::string& group) const {
+  for (const auto& [id, each] : items_ | std::views::reverse)
+    if (each.label.policy && each.label.group == group)
+      return &each.label;
+  return nullptr;
 }
 
 std::vector<trash_label> trash_list::items_with(message_offset offset) const {

@@ -51,6 +51,10 @@ public:
            std::span<const offset_range> dead_letters, const offset_set* settled = nullptr);
   /// For a group that is removed without a backlog here, so that it can return in every partition.
   void add_empty(trash_label label) { keep_bounds(item_for(std::move(label))); }
+  /// The group is created again, and starts with these messages settled.
+  /// @returns the label of its last removal
+  std::optional<trash_label> note_recreation(const std::string& group, const offset_set& settled,
+                                             message_offset next);
   void end_if_empty(std::uint64_t id, const removal& how);
   /// Takes these offsets out of the matching items' messages, or of their dead letters.
   void remove_messages(const item_filter& matches, std::span<const offset_range> offsets,
@@ -63,6 +67,8 @@ public:
   /// By id, which is also by age.
   [[nodiscard]] const std::map<std::uint64_t, item>& items() const noexcept { return items_; }
   [[nodiscard]] const item* find(std::uint64_t id) const;
+  /// Of the group's last removal; null: no item has it.
+  [[nodiscard]] const trash_label* removal_of(const std::string& group) const;
   [[nodiscard]] std::vector<trash_label> items_with(message_offset offset) const;
   [[nodiscard]] const std::vector<ended_item>& ended() const noexcept { return ended_; }
   [[nodiscard]] std::uint64_t last_id() const noexcept { return last_id_; }
@@ -89,6 +95,9 @@ private:
   message_offset seekable_from_;
   offset_set seekable_;
 };
+
+/// For a label: too many ranges become one, which has their gaps too.
+[[nodiscard]] std::vector<offset_range> within_label_bound(std::vector<offset_range> ranges);
 
 /// Whether a restore gives an item's messages back under their own offsets, and its dead letters as
 /// dead letters. Those of other causes would be discarded again at once, so they get new offsets.

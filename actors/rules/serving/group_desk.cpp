@@ -271,24 +271,70 @@ void group_desk::begin_grace(const std::string& group, milliseconds duration,
 group_record group_desk::restored_as(const std::string& group) const {
   group_record record{group_action::restore, group, default_policy(context_.bounds().delivery),
                       end_for_new_group()};
-  for (const auto& [id, each] : context_.groups().trash().items())
-    if (each.label.group == group && each.label.policy) {
-      record.policy = *each.label.policy;
-      record.start = each.label.log_end;
-    }
+  if (const auto* const removed = context_.groups().trash().removal_of(group)) {
+    record.policy = removed->policy.value_or(record.policy);
+    record.start = removed->log_end;
+  }
   record.policy = context_.groups().policy_of(group).value_or(record.policy);
   return record;
 }
 
-void group_desk::restore(const std::string& group, std::uint64_t item, const std::string& user,
+/// Kafka's groups have no settings but their grace period.
+std::optional<group_policy> group_desk::replaced_policy(const trash_label& label) const {
+  const auto present = context_.groups().policy_of(label.group);
+  const auto* const removed = context_.groups().trash().removal_of(label.group);
+  if (!present || removed == nullptr || removed->id != label.id || present == label.policy ||
+      (present->kind == group_kind::offsets && label.policy->kind == group_kind::offsets))
+    return std::nullopt;
+  return label.policy;
+}
+
+bool group_desk::takes_policy(const std::string& group, const group_policy& former) const {
+  return !has_own_policy(context_, group) && former.kind == group_kind::leases &&
+         context_.groups().policy_of(group).value_or(former).kind == group_kind::leases;
+}
+
+std::vector<std::string> group_desk::settings_not_restored(const trash_label& label) const {
+  std::vector<std::string> names;
+  if (const auto former = replaced_policy(label); former && !takes_policy(label.group, *former))
+    for_each_group_setting([&, present = restored_as(label.group).policy](const auto& setting) {
+      if (setting.in(present) != setting.in(*former))
+        names.emplace_back(setting.row.name);
+    });
+  return names;
+}
+
+/// A consumer may have created the group again, with default settings.
+void group_desk::restore(const trash_label& label, const std::string& user,
                          const answer_to<void>& answer) {
+  const auto former = replaced_policy(label);
+  if (!former || !takes_policy(label.group, *former))
+    return append_restore(label.group, label.id, user, answer);
+  auto change = with_group_settings(policy_update{}, *former);
+  change.only_if_default = true;
+  set(label.group, change,
+      [this, group = label.group, id = label.id, user, answer](const result<void>& done) {
+        if (done && context_.groups().trash().find(id) != nullptr)
+          append_restore(group, id, user, answer);
+        else
+          answer(done);
+      });
+}
+
+void group_desk::append_restore(const std::string& group, std::uint64_t item,
+                                const std::string& user, const answer_to<void>& answer) {
+  if (const auto why = context_.lead().refusal())
+    return answer(*why);
   if (is_changing(group))
     return answer(failure{ec::overloaded, "group \"" + group + "\" is being changed; try again"});
   auto record = restored_as(group);
   if (const auto room = context_.groups().check_create(record, changes_.size()); !room)
     return answer(room);
   record.items = {item};
-  const auto offsets = entry_of(context_.groups().trash().find(item)->snapshot()).offsets;
+  const auto whole = context_.groups().trash().find(item)->snapshot();
+  auto offsets = entry_of(whole).offsets;
+  if (const auto& later = whole.label.passed_over; !later.empty())
+    offsets = {offsets.first < offsets.end ? offsets.first : later.front().first, later.back().end};
   record.purged = to_set({offsets});
   record.discard = {.authority = user, .at = context_.lead().stamp()};
   if (const auto loaded =
@@ -299,7 +345,10 @@ void group_desk::restore(const std::string& group, std::uint64_t item, const std
   context_.leases().appended(record);
 }
 
-void group_desk::append_change(const group_record& record, answer_to<void> answer) {
+void group_desk::append_change(group_record record, answer_to<void> answer) {
+  if (record.action == group_action::create &&
+      context_.groups().trash().removal_of(record.group) != nullptr)
+    record.scope = context_.recorded(purge_scope::group); // the item notes what it passes over
   changes_[record.group].action = record.action;
   changes_[record.group].kind = record.policy.kind;
   if (record.action == group_action::remove)

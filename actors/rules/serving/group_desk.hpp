@@ -41,8 +41,9 @@ public:
   [[nodiscard]] group_record restored_as(const std::string& group) const;
   /// Creates the group if it is missing, and gives it the part of a trash item that needs no new
   /// offsets. @errors `limit_reached`
-  void restore(const std::string& group, std::uint64_t item, const std::string& user,
-               const answer_to<void>& answer);
+  void restore(const trash_label& label, const std::string& user, const answer_to<void>& answer);
+  /// Those in which a group that exists again differs from the removed one, and will go on to.
+  [[nodiscard]] std::vector<std::string> settings_not_restored(const trash_label& label) const;
   /// Removes a group because of its policy's `expires`. @pre it exists, and is not changing
   void expire(const std::string& group);
   /// A Kafka group without members expires after so long, unless it is used. @pre as for `expire`
@@ -78,7 +79,12 @@ private:
   [[nodiscard]] result<group_record>
   record_for(const std::string& group, const policy_update& change, message_offset start) const;
   [[nodiscard]] message_offset end_for_new_group() const;
-  void append_change(const group_record& record, answer_to<void> answer);
+  /// None: the item is not of the group's last removal, or that group does not differ from it.
+  [[nodiscard]] std::optional<group_policy> replaced_policy(const trash_label& label) const;
+  [[nodiscard]] bool takes_policy(const std::string& group, const group_policy& former) const;
+  void append_restore(const std::string& group, std::uint64_t item, const std::string& user,
+                      const answer_to<void>& answer);
+  void append_change(group_record record, answer_to<void> answer);
   void wait_for(pending_change& change, answer_to<void> then);
   void append_seek(const std::string& group, message_offset place, const seek_target& target,
                    const answer_to<seek_result>& answer);

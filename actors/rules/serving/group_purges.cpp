@@ -3,6 +3,7 @@
 
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <algorithm>
 
@@ -57,8 +58,10 @@ void group_desk::purge_next(const purging_ptr& work) {
     if (!effect)
       continue; // the group was removed meanwhile
     effect->record.discard = work->terms;
-    effect->record.scope =
-        context_.recorded(work->is_for_all ? purge_scope::topic : purge_scope::group);
+    const bool is_of_queue =
+        work->groups.back() == amqp::queue_group && context_.groups().group_count() == 1;
+    effect->record.scope = context_.recorded(work->is_for_all || is_of_queue ? purge_scope::topic
+                                                                             : purge_scope::group);
     auto& counts = work->current();
     effect->record.discard.joins = counts.messages > 0; // a further part of the same purge
     counts.skipped = std::max(counts.skipped, effect->skipped);
@@ -84,12 +87,17 @@ void group_desk::purge_next(const purging_ptr& work) {
 void group_desk::purge_backlog(const purging_ptr& work) {
   const auto& groups = context_.groups();
   const bool has_groups = groups.group_count() > 0;
-  const auto end = has_groups ? work->result.before : decided_before(groups, work->result.before);
+  // Without a group nothing would keep an undecided message, and the last one may be on its way
+  // out.
+  const bool keeps_groups = has_groups && std::ranges::none_of(changes_, [](const auto& each) {
+                              return each.second.action == group_action::remove;
+                            });
+  const auto end = keeps_groups ? work->result.before : decided_before(groups, work->result.before);
   const auto unclaimed = work->is_for_all ? groups.unclaimed_below(end) : 0;
   if (unclaimed > 0)
     work->result.groups.push_back({.group = {}, .messages = unclaimed});
   const bool has_more = (!has_groups && groups.unread_below(end) > 0) ||
-                        (work->terms.until == wall_time{} && groups.history_start() < end);
+                        (work->terms.until == wall_time{} && context_.has_version_0_4());
   if (work->only_look || !work->is_for_all ||
       (unclaimed == 0 && !has_more &&
        groups.trash().seekable().first_inside({}).value_or(end) >= end))

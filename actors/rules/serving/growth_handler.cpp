@@ -2,6 +2,7 @@
 #include "actors/rules/serving/growth_handler.hpp"
 
 #include "actors/rules/delivery/transaction_table.hpp"
+#include "actors/rules/delivery/trash_list.hpp"
 #include "storage/model/backoff.hpp"
 
 namespace waybill {
@@ -64,6 +65,14 @@ void growth_handler::ask(const partition_parent& parent, const parent_request& r
 void growth_handler::be_born(const partition_parent& parent, const parent_response& told) {
   is_asking_ = true;
   context_.lead().append_together([&] {
+    for (const auto& [group, terms] : told.removed) {
+      context_.append(entry_kind::group,
+                      group_record{group_action::create, group.name, group.policy, {}});
+      group_record removal{group_action::remove, group.name, {}, {}};
+      removal.discard = terms;
+      removal.scope = context_.recorded(purge_scope::group);
+      context_.append(entry_kind::group, removal);
+    }
     for (const auto& [name, policy] : told.groups) {
       context_.append(entry_kind::group, group_record{group_action::create, name, policy, {}});
       // Without a position, `auto.offset.reset=latest` would skip the first messages.
@@ -200,6 +209,13 @@ void growth_handler::answer_child(const parent_request& request,
   parent_response response{context_.lead().state().at().index};
   for (const auto& each : context_.groups().group_names())
     response.groups.push_back({each, context_.groups().policy_of(each).value_or(group_policy{})});
+  const auto& trash = context_.groups().trash();
+  for (const auto& [id, each] : trash.items())
+    if (const auto& label = each.label;
+        label.policy && label.terms.cause == discard_cause::group_deleted &&
+        !label.terms.is_automatic && !context_.groups().has_group(label.group) &&
+        trash.removal_of(label.group) == &label && context_.has_version_0_4())
+      response.removed.push_back({{label.group, *label.policy}, label.terms});
   answer(std::move(response));
 }
 

@@ -21,6 +21,12 @@ struct inherited_group {
   group_policy policy{};
 };
 
+/// A deleted group that a restore must bring back in an added partition too.
+struct removed_group {
+  inherited_group group{};
+  discard_terms terms{};
+};
+
 /// Why an ordered group gets nothing from an added partition yet.
 struct closed_gate {
   std::string group{};
@@ -35,6 +41,7 @@ struct parent_response {
   std::vector<inherited_group> groups{}; ///< for a birth, or a sibling
   std::vector<closed_gate> closed{};     ///< of the gated groups
   bool is_complete = false;              ///< for a sibling: no partition has further groups
+  std::vector<removed_group> removed{};  ///< for a birth
 };
 
 } // namespace waybill

@@ -107,12 +107,9 @@ std::optional<failure> trash_handler::objection_to_restore(const item& of) const
     return why;
   auto& state = context_.lead().state();
   const auto& group = of.label.group;
-  const auto has_policy = [&group](const auto& each) {
-    return each.second.label.group == group && each.second.label.policy;
-  };
   // A group with default settings and no consumer would keep every later message.
   if (!group.empty() && !state.groups().has_group(group) &&
-      std::ranges::none_of(state.groups().trash().items(), has_policy))
+      state.groups().trash().removal_of(group) == nullptr)
     return failure{ec::unknown_group, "group \"" + group + "\" of " + context_.lead().subject() +
                                           " no longer exists: create it with `waybill group set`" +
                                           restore_elsewhere};
@@ -156,10 +153,13 @@ bool trash_handler::has_gone_unrestored(std::uint64_t id) const {
   return found != ended.end() && found->why != trash_exit::restored;
 }
 
-std::uint64_t trash_handler::missing_since_removal(const std::string& group) const {
-  if (group.empty() || context_.groups().has_group(group))
+std::uint64_t trash_handler::missing_since_removal(const trash_label& label) const {
+  const auto& groups = context_.groups();
+  if (!label.group.empty() && !groups.has_group(label.group))
+    return tally_of(released_from(groups, groups_.restored_as(label.group).start)).count;
+  if (label.passed_over.empty())
     return 0;
-  return tally_of(released_from(context_.groups(), groups_.restored_as(group).start)).count;
+  return tally_of(common(released_from(groups, label.log_end), label.passed_over)).count;
 }
 
 void trash_handler::restore(const trash_request& request, const item& of,
@@ -168,7 +168,8 @@ void trash_handler::restore(const trash_request& request, const item& of,
     return answer(*why);
   auto found = describe({.what = request.what, .item = request.item});
   found.is_for_all_groups = is_for_all_groups(of);
-  found.missing = missing_since_removal(of.label.group);
+  found.missing = missing_since_removal(of.label);
+  found.missing_settings = groups_.settings_not_restored(of.label);
   if (request.is_dry_run) {
     found.restored = found.items.front().messages + found.items.front().dead_letters;
     return answer(found);
@@ -189,7 +190,7 @@ void trash_handler::restore(const trash_request& request, const item& of,
   };
   const auto& group = of.label.group;
   if (has_part_in_place(of) || (!group.empty() && !context_.groups().has_group(group)))
-    return groups_.restore(group, request.item, request.user,
+    return groups_.restore(of.label, request.user,
                            [this, id = request.item, before = remaining_of(request.item),
                             finish](const result<void>& done) {
                              if (done && has_gone_unrestored(id))

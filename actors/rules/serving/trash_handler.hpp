@@ -42,7 +42,7 @@ private:
   void read(const trash_request& request, const answer_to<trash_result>& answer);
   void release(const trash_request& request, const answer_to<trash_result>& answer);
   void cut_history(message_offset end, const answer_to<trash_result>& answer);
-  [[nodiscard]] std::uint64_t missing_since_removal(const std::string& group) const;
+  [[nodiscard]] std::uint64_t missing_since_removal(const trash_label& label) const;
   void reopen(const answer_to<trash_result>& answer);
   [[nodiscard]] group_record release_record(trash_exit why, const std::string& user) const;
 

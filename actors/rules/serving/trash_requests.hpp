@@ -51,6 +51,8 @@ struct trash_result {
   std::optional<milliseconds> history_reach{};
   /// For the restore of a removed group: so many later messages were released before its return.
   std::uint64_t missing = 0;
+  /// Likewise, if it exists again: the names of the settings that it keeps.
+  std::vector<std::string> missing_settings{};
 };
 
 [[nodiscard]] inline failure nothing_to_restore() {

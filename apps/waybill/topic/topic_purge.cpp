@@ -31,6 +31,9 @@ std::string purged_text(const purge_settings& s, const purge_sums& all, const to
   if (all.skipped > 0)
     text += (s.dry_run ? "So would " : "So were ") + counted(all.skipped, "message") +
             " that `group seek` had skipped.\n";
+  if (all.history > 0)
+    text += (s.dry_run ? "So would " : "So were ") + counted(all.history, "settled message") +
+            " of the topic's history.\n";
   if (const auto keep = topic.retention.keep.value_or(milliseconds{0}); keep > milliseconds{0})
     text += "The topic keeps settled messages for " + to_string(keep) +
             ": they stay on disk until then.\n";
@@ -44,6 +47,8 @@ std::string purge_question(client& cluster, const purge_settings& s, const purge
     if (each.messages + each.skipped > 0)
       parts.push_back(counted(each.messages + each.skipped, "message") +
                       (each.group.empty() ? " that no group has read" : " of group " + each.group));
+  if (all.history > 0)
+    parts.push_back(counted(all.history, "settled message") + " of its history");
   if (parts.empty())
     return {};
   return "These messages of topic " + s.topic + " " + fate_text(cluster, s.topic, s.how) + ": " +

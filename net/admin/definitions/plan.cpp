@@ -371,9 +371,10 @@ private:
     if (now)
       return add_update(group_update(wanted, now->policy));
     const auto& from = wanted.request.from;
-    const bool skips = topic && !from.empty() && from != "earliest";
+    const bool skips = topic && !from.empty() && from != "earliest" && from != "oldest";
     plan_.changes.push_back({"create", "group", name_of(wanted),
-                             skips ? sentences{"from " + from} : sentences{}, skips, wanted});
+                             skips || from == "oldest" ? sentences{"from " + from} : sentences{},
+                             skips, wanted});
   }
 
   const definitions& wanted_;

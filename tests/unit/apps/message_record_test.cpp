@@ -129,8 +129,9 @@ TEST_CASE("messages that are gone are named, and why they are") {
     return browse_gap{2, {message_offset{from}, message_offset{end}}, maybe_unread};
   };
   CHECK(gap_text("orders", gap(0, 12'005)) ==
-        "orders/2: 0 to 12,004 were deleted: every group had settled them.");
-  CHECK(gap_text("orders", gap(7, 8)) == "orders/2: 7 was deleted: every group had settled it.");
+        "orders/2: 0 to 12,004 were deleted: every group had settled them, or they were purged.");
+  CHECK(gap_text("orders", gap(7, 8)) ==
+        "orders/2: 7 was deleted: every group had settled it, or it was purged.");
   CHECK(gap_text("orders", gap(7, 9, true)) == "orders/2: 7 to 8 were deleted: settled by every "
                                                "group, or removed by the topic's retention.");
   gap_list many;

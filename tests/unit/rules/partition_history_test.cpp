@@ -108,6 +108,8 @@ TEST_CASE("a group's purge hides history from that group, and a topic's from all
 
 TEST_CASE("a permanent purge of a topic takes its history too", "[history]") {
   history_state p;
+  if (GENERATE(false, true)) // the journal may still have what is settled
+    p.move_history(history_action::end, 0);
   const discard_terms permanent{discard_cause::purge, "ann", noon};
   p.discard(group_action::purge, "g", purge_scope::topic, permanent);
   p.discard(group_action::purge_backlog, "", purge_scope::topic, permanent);
@@ -131,6 +133,50 @@ TEST_CASE("a group without a backlog is restored, with what came meanwhile", "[h
   p.change(group_action::restore, "h", 100);
   CHECK(p.unsettled("h") == ranges{range(105, 120)});
   CHECK(p.groups.trash().items().empty());
+}
+
+TEST_CASE("history that one group replays is no work for a later one", "[history]") {
+  history_state p;
+  p.change(group_action::seek, "g", 10);
+  p.reload();
+  CHECK(p.groups.owed_or_promised() == ranges{range(10, 100)});
+  if (GENERATE(false, true))
+    p.change(group_action::remove, "g", 0, discard_cause::group_deleted);
+  p.change(group_action::create, "new");
+  CHECK(p.unsettled("new") == ranges{range(60, 100)});
+}
+
+TEST_CASE("a group that was created again gets by a restore what it passed over", "[history]") {
+  history_state p;
+  p.change(group_action::create, "h");
+  p.discard(group_action::remove, "h", purge_scope::group, terms_for(discard_cause::group_deleted));
+  p.publish(20);
+  p.ack("g", {range(0, 105), range(110, 120)});
+  p.discard(group_action::create, "h", purge_scope::group, {}); // at the end
+  p.publish(5);
+  p.ack("h", {range(120, 122)});
+  p.reload();
+  p.change(group_action::restore, "h", 100);
+  CHECK(p.unsettled("h") == ranges{range(60, 120), range(122, 125)});
+  CHECK(p.groups.trash().items().empty());
+}
+
+TEST_CASE("a group's permanent purge holds without history, and after its restore", "[history]") {
+  history_state p;
+  p.change(group_action::create, "other");
+  if (GENERATE(false, true))
+    p.move_history(history_action::end, 0);
+  p.discard(group_action::purge, "g", purge_scope::group, {discard_cause::purge, "ann", noon});
+  p.move_history(history_action::cut, 100);
+  if (GENERATE(false, true)) {
+    p.discard(group_action::remove, "g", purge_scope::group,
+              terms_for(discard_cause::group_deleted));
+    p.reload();
+    p.change(group_action::restore, "g", 100);
+  }
+  p.change(group_action::seek, "g", 0);
+  CHECK(p.unsettled("g").empty());
+  CHECK(p.unsettled("other") == ranges{range(60, 100)});
 }
 
 TEST_CASE("a later group starts as if a group that claims nothing had not read", "[history]") {

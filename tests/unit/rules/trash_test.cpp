@@ -111,6 +111,17 @@ TEST_CASE("routine items do not push the one accident out of a full list", "[tra
   CHECK(trash.ended().size() == trash_list::ended_max);
 }
 
+TEST_CASE("expired groups without a backlog give way first, and deleted ones late", "[trash]") {
+  trash_list trash;
+  trash.add_empty({.group = "deleted", .terms = terms_for(discard_cause::group_deleted)});
+  trash.add({.group = "g", .terms = terms_for(discard_cause::filter)}, ranges{range(0, 1)}, {});
+  for (std::uint64_t i = 1; i <= trash_list::items_max; ++i)
+    trash.add_empty({.group = std::to_string(i), .terms = terms_for(discard_cause::group_expired)});
+  CHECK(trash.items().size() == trash_list::items_max);
+  CHECK(trash.find(1) != nullptr);
+  CHECK(trash.find(2) != nullptr);
+}
+
 TEST_CASE("what clients skip by their defaults pushes no purge out of the trash", "[trash]") {
   trash_list trash;
   trash.add({.group = "g", .terms = terms_for(discard_cause::purge)}, ranges{range(0, 10)}, {});
