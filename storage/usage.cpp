@@ -47,7 +47,10 @@ public:
     const auto uncovered = run.entries.last > covered_ ? std::uint64_t{entry_header_bytes} : 0;
     to_.firm_bytes += std::max(part(found.firm), uncovered);
     to_.history_bytes += part(found.history);
-    to_.trash_bytes += part(found.trash);
+    // A batch stays whole, and a filter may leave a message of the trash in each.
+    const auto batch = std::max<std::uint64_t>(run.messages / std::max(run.count, 1U), 1);
+    const auto around = trash_ranges_in(run.offsets) * (batch - 1);
+    to_.trash_bytes += part(std::min(found.trash + around, all - found.firm - found.history));
     to_.history_end = std::max(to_.history_end, found.history_end);
     cover(run.offsets);
   }
@@ -79,6 +82,14 @@ private:
       found.history_end = std::min(std::prev(behind)->end, here.end);
     }
     return found;
+  }
+
+  [[nodiscard]] std::uint64_t trash_ranges_in(const offset_range& offsets) const {
+    const auto first =
+        std::ranges::upper_bound(space_.trash, offsets.first, {}, &offset_range::end);
+    const auto end =
+        std::ranges::lower_bound(first, space_.trash.end(), offsets.end, {}, &offset_range::first);
+    return offsets.first < offsets.end ? static_cast<std::uint64_t>(end - first) : 0;
   }
 
   /// @returns their bytes
@@ -125,6 +136,7 @@ bool add_run(const std::vector<table_entry>& entries, std::size_t at, share_sum&
     return false;
   const auto run = std::span{entries}.subspan(at, std::min(run_entries_max, entries.size() - at));
   page_summary summary;
+  summary.count = static_cast<std::uint32_t>(run.size());
   summary.entries = {run.front().index, run.back().index};
   summary.offsets = {run.front().first_offset, end_offset(run.back())};
   for (const auto& e : run) {
@@ -138,6 +150,19 @@ bool add_run(const std::vector<table_entry>& entries, std::size_t at, share_sum&
 void add_share(generation_usage& to, const generation_usage::share& share) {
   if (share.firm_bytes + share.history_bytes + share.trash_bytes > 0)
     to.shares.push_back(share);
+}
+
+/// Tidying has read the entries, and so knows better than the estimate.
+void raise_to(generation_usage& used, std::uint64_t live_bytes) {
+  std::uint64_t estimate = 0;
+  for (const auto& each : used.shares)
+    estimate += each.firm_bytes + each.history_bytes + each.trash_bytes;
+  if (estimate >= live_bytes || live_bytes > used.bytes)
+    return;
+  const auto factor = static_cast<double>(live_bytes) / static_cast<double>(estimate);
+  for (auto& each : used.shares)
+    for (auto* const bytes : {&each.firm_bytes, &each.history_bytes, &each.trash_bytes})
+      *bytes = static_cast<std::uint64_t>(std::ceil(static_cast<double>(*bytes) * factor));
 }
 
 } // namespace
@@ -162,14 +187,20 @@ std::optional<generation_usage> store_impl::usage_of_sealed(std::uint64_t& from)
     return std::nullopt;
   from = found->first + 1;
   generation_usage used{.bytes = found->second.room()};
+  std::uint64_t needed = 0;
   for (const auto& id : found->second.partitions) {
     const auto& index = index_of(id);
     generation_usage::share share{.partition = id};
     share_sum sum{index, filled_from(fillings_, id), share};
-    for (const auto& summary : index.sealed.at(found->first).pages)
+    for (const auto& summary : index.sealed.at(found->first).pages) {
       sum.add(summary);
+      needed += count_within(index.needed, summary.offsets) +
+                index.needed_pieces.count_in(summary.entries);
+    }
     add_share(used, share);
   }
+  if (needed > 0 && needed == found->second.needed_when_kept && !found->second.is_emptying)
+    raise_to(used, found->second.live_when_kept);
   return used;
 }
 

@@ -30,6 +30,18 @@ trash_class class_of(const trash_entry& item) {
   return item.cause == discard_cause::retention ? trash_class::by_setting : trash_class::by_person;
 }
 
+/// The item's bytes among the share's offsets, if they are spread evenly.
+double weight_of(const trash_usage& of, const generation_usage::share& in) {
+  const auto& all = of.item.offsets;
+  const auto first = std::max(all.first, in.offsets.first);
+  const auto end = std::min(all.end, in.offsets.end);
+  if (of.item.id == 0 || of.partition != in.partition || first >= end)
+    return 0;
+  return static_cast<double>(excess_over(of.item.bytes, of.letter_bytes)) *
+         static_cast<double>(end.value - first.value) /
+         static_cast<double>(all.end.value - all.first.value);
+}
+
 class space_planning {
 public:
   space_planning(std::span<const generation_usage> journal, const limits& bounds,
@@ -72,7 +84,8 @@ private:
   const limits& bounds_;
   const disk_space& disk_;
   std::vector<std::uint64_t> live_; ///< of each generation, after the plan so far
-  std::uint64_t percent_ = 0;       ///< the live share below which the store rewrites
+  std::map<const generation_usage::share*, double> weights_; ///< of all items
+  std::uint64_t percent_ = 0; ///< the live share below which the store rewrites
   trash_excess excess_;
   std::uint64_t letters_freed_ = 0; ///< bytes, outside the journal
   space_plan plan_;
@@ -108,21 +121,17 @@ void space_planning::cut_history() {
   }
 }
 
-/// Items of one partition whose offsets overlap share the bytes, so none gets more than its own.
+/// An item's own size leaves out the rest of the batches that it keeps, so it only decides how the
+/// items divide what the trash keeps in a generation.
 space_planning::spread space_planning::spread_of(const trash_usage& of) const {
-  const bool is_topic = of.item.id == 0;
-  auto left = is_topic ? UINT64_MAX : excess_over(of.item.bytes, of.letter_bytes);
   spread found;
-  for (std::size_t i = 0; i < journal_.size() && left > 0; ++i)
+  for (std::size_t i = 0; i < journal_.size(); ++i)
     for (const auto& each : journal_[i].shares) {
-      const bool overlaps = each.partition == of.partition &&
-                            each.offsets.first < of.item.offsets.end &&
-                            of.item.offsets.first < each.offsets.end;
-      if (is_topic ? each.partition.topic != of.partition.topic : !overlaps)
-        continue;
-      const auto bytes = std::min(left, each.trash_bytes + (is_topic ? each.firm_bytes : 0));
-      found[i] += bytes;
-      left -= bytes;
+      if (of.item.id == 0 && each.partition.topic == of.partition.topic)
+        found[i] += each.trash_bytes + each.firm_bytes;
+      else if (const auto own = weight_of(of, each); own > 0)
+        found[i] += static_cast<std::uint64_t>(
+            std::ceil(static_cast<double>(each.trash_bytes) * own / weights_.at(&each)));
     }
   return found;
 }
@@ -211,6 +220,13 @@ void space_planning::evict_trash(std::span<const trash_usage> trash) {
     if (const auto kind = class_of(each.item); kind != trash_class::never)
       classes[kind].push_back(&each);
   excess_ = excess_of(trash, bounds_.trash, disk_);
+  if (!is_short(disk_) && excess_ == trash_excess{})
+    return;
+  for (const auto& generation : journal_)
+    for (const auto& share : generation.shares)
+      for (const auto& each : trash)
+        if (const auto own = weight_of(each, share); own > 0)
+          weights_[&share] += own;
   for (auto& [kind, items] : classes)
     evict_class(std::move(items), kind);
 }

@@ -109,6 +109,14 @@ TEST_CASE("retention's items give way before an older purge", "[space]") {
   CHECK(node.evicted(5'000) == evicted_parts{{1, 50}});
 }
 
+TEST_CASE("a small item gives way where it keeps whole batches", "[space]") {
+  planned_disk node;
+  node.discard(discard_cause::filter, 1'000, 1h);
+  node.trash.back().item.bytes = 10 * mebibyte;
+  CHECK(node.evicted(5'000).empty());
+  CHECK(node.evicted(1'000) == evicted_parts{{0, 100}});
+}
+
 TEST_CASE("a full disk keeps the trash that would free nothing", "[space]") {
   planned_disk node;
   node.discard(discard_cause::purge, 5, 8h);

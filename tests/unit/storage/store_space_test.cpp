@@ -85,6 +85,28 @@ TEST_CASE("usage tells each generation's firm, history and trash bytes", "[store
   CHECK(all[2].shares.at(0).firm_bytes == 4 * each);
 }
 
+TEST_CASE("usage counts the batches that a few messages of the trash keep", "[store][space]") {
+  space_scene s;
+  constexpr auto each = space_scene::entry_bytes;
+  const bool are_alike = GENERATE(true, false); // else only reading the entries tells
+  std::vector<offset_range> trash;
+  for (int i = 0; i < 25; ++i) {
+    const bool is_kept = are_alike || i == 7;
+    if (is_kept)
+      trash.push_back(just(s.log.next_offset()));
+    const auto bytes = are_alike ? each : is_kept ? 10 * each : each / 10;
+    s.data.write({s.log.next(100, bytes - entry_header_bytes)});
+  }
+  s.write(s.at_end(trash, {.trash = trash}));
+  if (!are_alike)
+    s.data.tidy_all();
+  std::uint64_t counted = 0;
+  for (const auto& generation : s.data->usage())
+    for (const auto& share : generation.shares)
+      counted += share.trash_bytes;
+  CHECK(counted >= (are_alike ? 20 : 10) * each);
+}
+
 TEST_CASE("a log's pin holds what is still to be read, until the disk is short", "[store][space]") {
   space_scene s;
   const auto pin = s.data->pin_log(s.log.partition());
