@@ -112,7 +112,8 @@ trash_items chosen_items(admin_api& client, const restore_request& request) {
 }
 
 /// A partition's item may have left the trash early, and release 0.3.0 made none without a backlog.
-/// The group is created there, so that it misses no later messages.
+/// The group is created there, so that it misses no later messages; one of Kafka's may be meant
+/// for some partitions only.
 void complete_groups(admin_api& client, restore_report& report) {
   std::map<std::string, std::set<std::uint32_t>> places;
   for (const auto& each : report.items)
@@ -129,7 +130,8 @@ void complete_groups(admin_api& client, restore_report& report) {
         partitions.insert(each.partition);
     if (partitions.size() >= count)
       continue;
-    if (group != groups.end() && !report.dry_run && report.refused == 0)
+    if (group != groups.end() && group->policy.kind != group_kind::offsets && !report.dry_run &&
+        report.refused == 0)
       client.set_group(report.topic, name, group->policy);
     report.missing.push_back("The trash has no item of group " + name + " for " +
                              counted(count - partitions.size(), "partition") +

@@ -165,7 +165,8 @@ trash_entry entry_of(const trash_item& item) {
     return sum;
   };
   entry.messages = count(item.messages);
-  entry.messages -= std::min(entry.messages, label.bridged);
+  if (!label.policy) // a removed group's gaps are among what it has passed over
+    entry.messages -= std::min(entry.messages, label.bridged);
   entry.dead_letters = count(item.dead_letters);
   if (entry.offsets.end < entry.offsets.first)
     entry.offsets = {label.log_end, label.log_end};

@@ -226,7 +226,7 @@ TEST_CASE("the journal keeps what its model keeps, however the power fails",
 
 TEST_CASE("a restore, commit or forced claim behind a pending entry keeps the promises",
           "[simulation]") {
-  for (const std::uint64_t seed : {4'558, 13'038, 45'239, 59'498, 70'863}) {
+  for (const std::uint64_t seed : {4'558, 10'284, 16'695, 13'038, 45'239, 59'498, 70'863}) {
     const search_options how{.seed = seed, .histories = 1};
     const auto result = search(how);
     require_well(result, how);

@@ -316,7 +316,7 @@ def a_partition_without_an_item_is_named(node: Node) -> None:
 
 
 def a_purge_of_a_queues_group_is_one_of_its_topic(node: Node) -> None:
-    create(node, "jobs", groups=["queue"], lines=ORDERS)
+    create(node, "jobs", "--history", "0", groups=["queue"], lines=ORDERS)
     node.waybill.call("topic", "purge", "jobs", "--group", "queue", "--permanent", "--yes")
     must("nothing shows the messages", ORDERS[0] not in node.waybill.try_call("browse", "jobs")[1])
 

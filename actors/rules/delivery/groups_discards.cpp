@@ -228,6 +228,7 @@ void groups_state::content::reopened(group& g, const std::vector<offset_range>& 
       settled_by_all.remove(range); // the trash has kept them, if they were there
   trash.remove_messages([&g](const trash_label& each) { return each.group == g.name(); }, messages,
                         removal_by(terms, trash_exit::restored));
+  trash.note_reopened(g.name(), messages);
   for (const auto& range : messages) {
     revive_times(range);
     history.restore(range);

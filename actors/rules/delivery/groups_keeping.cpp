@@ -65,10 +65,14 @@ std::vector<offset_range> groups_state::owed_or_promised() const {
       .outside({message_offset{}, content_->next});
 }
 
+/// With what a group is replaying, since a new group does not get that either.
 std::vector<offset_range> groups_state::history_only() const {
   if (!history().from())
     return {};
-  return without(history().ranges(content_->next), owed_or_promised());
+  auto settled = content_->settled_in_common();
+  settled.unite(content_->settled_by_all);
+  return common(history().ranges(content_->next),
+                content_->not_promised(std::move(settled)).ranges());
 }
 
 std::vector<offset_range> groups_state::deleted_in(offset_range range) const {

@@ -41,6 +41,12 @@ int rank_of(const trash_list::item& of) {
   return of.is_empty() ? 3 : 4;
 }
 
+void pass_over(trash_label& label, const offset_ranges& messages) {
+  label.passed_over = within_label_bound(messages);
+  if (label.passed_over != messages) // a restore may then repeat messages, and says so
+    label.bridged = 1;
+}
+
 void drop_oldest_ranges(offset_set& of, std::uint64_t kept) {
   while (of.range_count() > kept)
     of.remove({of.first(), of.first_outside(of.first())});
@@ -126,8 +132,15 @@ std::optional<trash_label> trash_list::note_recreation(const std::string& group,
   if (removed == nullptr)
     return std::nullopt;
   auto& label = items_.at(removed->id).label;
-  label.passed_over = within_label_bound(settled.inside({label.log_end, next}));
+  pass_over(label, settled.inside({label.log_end, next}));
   return label;
+}
+
+void trash_list::note_reopened(const std::string& group,
+                               const std::vector<offset_range>& messages) {
+  for (auto& [id, each] : items_)
+    if (!each.label.passed_over.empty() && each.label.group == group)
+      pass_over(each.label, without(each.label.passed_over, messages));
 }
 
 /// Routine items go first, so that they do not push out the one accident.

@@ -55,6 +55,8 @@ public:
   /// @returns the label of its last removal
   std::optional<trash_label> note_recreation(const std::string& group, const offset_set& settled,
                                              message_offset next);
+  /// The group gets these messages now, so no restore needs to bring them.
+  void note_reopened(const std::string& group, const std::vector<offset_range>& messages);
   void end_if_empty(std::uint64_t id, const removal& how);
   /// Takes these offsets out of the matching items' messages, or of their dead letters.
   void remove_messages(const item_filter& matches, std::span<const offset_range> offsets,

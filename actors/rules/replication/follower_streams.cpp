@@ -289,12 +289,13 @@ bool follower_streams::gains_room_by_checkpoint(const replica_stand& replica) co
 
 /// A replica that is catching up sees a cut of history only behind that history, and a full disk
 /// would refuse publishes to all partitions of its node. A short way is not worth a filling.
-bool follower_streams::would_fill_with_history(const follower_place& f,
-                                               const log_position& last) const {
+bool follower_streams::would_fill_with_history(follower_place& f, const log_position& last) const {
   constexpr std::uint64_t pieces_min = 8;
   auto& state = leader_.state();
-  if (leader_.commits().counts(f.name) || !state.groups().history().from())
+  if (leader_.commits().counts(f.name) || !state.groups().history().from() ||
+      heard_at_ < f.weighs_filling_at)
     return false;
+  f.weighs_filling_at = heard_at_ + milliseconds{250};
   const auto newest = checkpoint_beyond(last);
   if (!newest)
     return false;

@@ -26,11 +26,12 @@ struct follower_place {
   std::uint64_t stream_number = 0; ///< answers to an earlier stream mean nothing
   milliseconds absent_since{};     ///< if it does not follow
   milliseconds refused_at{};       ///< when its last call failed
-  milliseconds pause{};    ///< after that call, if commits do not wait for it; 0: none failed
-  bool is_reached = false; ///< its node answers
-  bool is_gone = false;    ///< its process has ended
-  bool is_let_go = false;  ///< it shall have no replica, and is no member any more
-  bool is_called = false;  ///< its answer to a call is awaited
+  milliseconds pause{}; ///< after that call, if commits do not wait for it; 0: none failed
+  milliseconds weighs_filling_at{}; ///< not before, since that reads the whole checkpoint
+  bool is_reached = false;          ///< its node answers
+  bool is_gone = false;             ///< its process has ended
+  bool is_let_go = false;           ///< it shall have no replica, and is no member any more
+  bool is_called = false;           ///< its answer to a call is awaited
   bool follows = false;
   bool is_read_for = false;  ///< what it lacks is being read
   bool is_filled = false;    ///< a checkpoint is on its way to it
@@ -100,8 +101,7 @@ private:
   /// The newest one, if it can replace a log that ends there.
   [[nodiscard]] std::optional<checkpoint> checkpoint_beyond(const log_position& last) const;
   [[nodiscard]] bool gains_room_by_checkpoint(const replica_stand& replica) const;
-  [[nodiscard]] bool would_fill_with_history(const follower_place& f,
-                                             const log_position& last) const;
+  [[nodiscard]] bool would_fill_with_history(follower_place& f, const log_position& last) const;
   void install(follower_place& f);
   void lose(follower_place& f);
   void ask_for_signs();

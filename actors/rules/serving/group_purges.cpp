@@ -1,6 +1,7 @@
 // A purge: of one group after the other, and then of what waits for a later group.
 #include "actors/rules/serving/group_desk.hpp"
 
+#include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "storage/amqp/names.hpp"
@@ -13,6 +14,12 @@ namespace {
 
 message_offset decided_before(const groups_state& groups, message_offset end) {
   return std::min(end, groups.transactions().undecided_offsets().first_inside({}).value_or(end));
+}
+
+/// Then a purge of its group is one for all readers.
+bool is_only_a_queue(const groups_state& groups) {
+  return groups.group_count() == 1 && groups.has_group(std::string{amqp::queue_group}) &&
+         !groups.kept_from() && !groups.history().from();
 }
 
 } // namespace
@@ -58,10 +65,9 @@ void group_desk::purge_next(const purging_ptr& work) {
     if (!effect)
       continue; // the group was removed meanwhile
     effect->record.discard = work->terms;
-    const bool is_of_queue =
-        work->groups.back() == amqp::queue_group && context_.groups().group_count() == 1;
-    effect->record.scope = context_.recorded(work->is_for_all || is_of_queue ? purge_scope::topic
-                                                                             : purge_scope::group);
+    effect->record.scope = context_.recorded(work->is_for_all || is_only_a_queue(context_.groups())
+                                                 ? purge_scope::topic
+                                                 : purge_scope::group);
     auto& counts = work->current();
     effect->record.discard.joins = counts.messages > 0; // a further part of the same purge
     counts.skipped = std::max(counts.skipped, effect->skipped);

@@ -6,6 +6,7 @@
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -24,6 +25,24 @@ std::string maximum_retention_text(const retention_settings& settings) {
   if (settings.revision > 0)
     text += ", revision " + std::to_string(settings.revision);
   return text;
+}
+
+/// Entries that are under way may reopen messages, which then count as settled anew.
+message_offset first_reopened_by(const leader_log::part& uncommitted) {
+  using enum group_action;
+  message_offset first{UINT64_MAX};
+  for (const auto& e : uncommitted) {
+    if (e.kind != entry_kind::group)
+      continue;
+    const auto record = decode_group_record(e.body.view());
+    if (!record ||
+        (record->action != seek && record->action != commit && record->action != restore))
+      continue;
+    first = std::min(first, record->start);
+    if (record->action == restore && !record->purged.empty())
+      first = std::min(first, record->purged.front().first);
+  }
+  return first;
 }
 
 } // namespace
@@ -126,8 +145,10 @@ void retention_watch::add_history(std::optional<retention_record>& change) const
     if (const auto owed = unsettled_without_groups(groups); !owed.empty())
       wanted = std::min(*wanted, owed.front().first);
   if (wanted && from && !is_in_doubt)
-    wanted = std::max(*wanted, std::min(context_.lead().state().keeper().older_than(history_, now),
-                                        groups.settled_at(now - context_.trash_keep())));
+    wanted = std::max(*wanted,
+                      std::min({context_.lead().state().keeper().older_than(history_, now),
+                                groups.settled_at(now - context_.trash_keep()),
+                                first_reopened_by(context_.lead().log().kept_from(log_index{}))}));
   if (wanted == from)
     return;
   if (!change)

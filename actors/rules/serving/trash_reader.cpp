@@ -61,7 +61,7 @@ std::optional<message_offset> trash_reader::next_message(const trash_list::item&
   const auto& groups = context_.groups();
   for (auto next = of.messages.first_inside(from); next; next = of.messages.first_inside(from)) {
     from = groups.transactions().undecided_offsets().first_outside(*next);
-    if (of.label.bridged > 0)
+    if (of.label.bridged > 0 && !of.label.policy)
       from = groups.first_settled(of.label.group, from).value_or(no_offset);
     if (from == *next)
       return next;

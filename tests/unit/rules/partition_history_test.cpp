@@ -140,6 +140,7 @@ TEST_CASE("history that one group replays is no work for a later one", "[history
   p.change(group_action::seek, "g", 10);
   p.reload();
   CHECK(p.groups.owed_or_promised() == ranges{range(10, 100)});
+  CHECK(p.groups.history_only() == ranges{range(0, 60)});
   if (GENERATE(false, true))
     p.change(group_action::remove, "g", 0, discard_cause::group_deleted);
   p.change(group_action::create, "new");
@@ -154,10 +155,11 @@ TEST_CASE("a group that was created again gets by a restore what it passed over"
   p.ack("g", {range(0, 105), range(110, 120)});
   p.discard(group_action::create, "h", purge_scope::group, {}); // at the end
   p.publish(5);
-  p.ack("h", {range(120, 122)});
+  p.change(group_action::seek, "h", 115);
+  p.ack("h", {range(115, 122)});
   p.reload();
   p.change(group_action::restore, "h", 100);
-  CHECK(p.unsettled("h") == ranges{range(60, 120), range(122, 125)});
+  CHECK(p.unsettled("h") == ranges{range(60, 115), range(122, 125)});
   CHECK(p.groups.trash().items().empty());
 }
 
