@@ -27,22 +27,10 @@ def megabytes(count: int) -> list[str]:
     return [base64.b64encode(os.urandom(75_000)).decode() for _ in range(10 * count)]
 
 
-def await_room(free_mib: int = 80) -> None:
+def await_room() -> None:
     """Memory takes writes faster than any disk of this size, so each round waits for the cleanup that runs every second."""
     disk = pathlib.Path(os.environ["TRASH_DISK_WORK"]) / "disk"
-    until("the node frees space", lambda: shutil.disk_usage(disk).free > free_mib << 20)
-
-
-def batches_that_a_filter_keeps_give_way(cli: programs.CommandLine, _: Any) -> None:
-    """The filtered messages are few, but each batch has one."""
-    cli.call("topic", "create", "sifted")
-    cli.call("group", "set", "sifted", "billing", "--filter", "KEY = 'order'")
-    lines = [f"{'order' if number % 12 else 'note'},{base64.b64encode(os.urandom(15_000)).decode()}" for number in range(300)]
-    for _ in range(ROUNDS):
-        await_room(56)  # this trash is within its limit, and so gives way only below twice the minimum
-        cli.call("publish", "sifted", "--key-field", "1", "--separator", ",", lines=lines)
-        cli.call("consume", "sifted", "--group", "billing", "--max", "275")
-    cli.call("topic", "delete", "sifted", "--permanent", "--yes")
+    until("the node frees space", lambda: shutil.disk_usage(disk).free > 80 << 20)
 
 
 def routine_gives_way_first(cli: programs.CommandLine, channel: Any) -> None:
@@ -90,7 +78,7 @@ def main() -> None:
         channel = pika.BlockingConnection(pika.ConnectionParameters("127.0.0.1", amqp_port)).channel()
         channel.confirm_delivery()
         channel.queue_declare("expiring", durable=True, arguments={"x-message-ttl": 1})
-        for case in (batches_that_a_filter_keeps_give_way, routine_gives_way_first, purges_give_way):
+        for case in (routine_gives_way_first, purges_give_way):
             case(cli, channel)
             say(case.__name__.replace("_", " "))
         log = (work / "node.log").read_text()

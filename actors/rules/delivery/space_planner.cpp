@@ -121,8 +121,8 @@ void space_planning::cut_history() {
   }
 }
 
-/// An item's own size leaves out the rest of the batches that it keeps, so it only decides how the
-/// items divide what the trash keeps in a generation.
+/// An item's size is a rougher estimate than the store's, so it only decides how the items divide
+/// what the trash keeps in a generation.
 space_planning::spread space_planning::spread_of(const trash_usage& of) const {
   spread found;
   for (std::size_t i = 0; i < journal_.size(); ++i)
