@@ -271,7 +271,8 @@ def it_returns_in_added_partitions_too(node: Node) -> None:
 
 
 def a_worker_that_restarts_does_not_spoil_the_undo(node: Node) -> None:
-    for topic, others in ("respawned", ["shipping"]), ("alone", []):
+    other_groups: dict[str, list[str]] = {"respawned": ["shipping"], "alone": []}
+    for topic, others in other_groups.items():
         create(node, topic, groups=others)
         node.waybill.call("group", "set", topic, "billing", "--attempts", "77")
         node.waybill.call("publish", topic, lines=ORDERS[:10])
