@@ -18,7 +18,7 @@ deleted_topic deleted_with(topic_id id, std::uint64_t bytes) {
   return {id, "orders", at, at + hours{24}, 1, bytes};
 }
 
-departed_ids leaving(const std::vector<deleted_topic>& all, const deleted_topic_limits& most) {
+departed_ids departed(const std::vector<deleted_topic>& all, const deleted_topic_limits& most) {
   departed_ids found;
   for (const auto& each : plan_departures(all, most, trash_noon))
     found.emplace_back(each.id.value, each.cause);
@@ -27,22 +27,22 @@ departed_ids leaving(const std::vector<deleted_topic>& all, const deleted_topic_
 
 TEST_CASE("a deleted topic stays until it expires") {
   std::vector all{deleted_with({1}, 10), deleted_with({2}, 10)};
-  CHECK(leaving(all, roomy_trash).empty());
+  CHECK(departed(all, roomy_trash).empty());
   all[1].kept_until = trash_noon;
-  CHECK(leaving(all, roomy_trash) == departed_ids{{2, departure_cause::expired}});
+  CHECK(departed(all, roomy_trash) == departed_ids{{2, departure_cause::expired}});
 }
 
 TEST_CASE("beyond 1,000 deleted topics the oldest goes, but an automatic deletion before it") {
   std::vector<deleted_topic> all;
   for (std::uint64_t id = deleted_topics_max + 1; id > 0; --id)
     all.push_back(deleted_with({id}, 0));
-  CHECK(leaving(all, roomy_trash) == departed_ids{{1, departure_cause::too_many}});
+  CHECK(departed(all, roomy_trash) == departed_ids{{1, departure_cause::too_many}});
   all.front().is_automatic = true;
-  CHECK(leaving(all, roomy_trash) == departed_ids{{1'001, departure_cause::too_many}});
+  CHECK(departed(all, roomy_trash) == departed_ids{{1'001, departure_cause::too_many}});
 }
 
 TEST_CASE("a deleted topic that can never fit pushes out no other") {
-  CHECK(leaving({deleted_with({1}, 600), deleted_with({2}, 1'001)}, roomy_trash) ==
+  CHECK(departed({deleted_with({1}, 600), deleted_with({2}, 1'001)}, roomy_trash) ==
         departed_ids{{2, departure_cause::too_large}});
 }
 
@@ -55,7 +55,7 @@ TEST_CASE("no deleted topic expires or is evicted while the node's records are i
   CHECK(items[0].partition.topic == topic_id{2});
   CHECK(items[0].item.bytes == 20);
   most.is_in_doubt = true;
-  CHECK(leaving(all, most).empty());
+  CHECK(departed(all, most).empty());
   CHECK(evictable_topics(all, most, {}).empty());
 }
 
