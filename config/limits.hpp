@@ -87,7 +87,7 @@ struct delivery_limits {
   std::uint64_t skipped_ranges_max = 100'000;
   milliseconds stuck_after{600'000}; ///< nothing settled for so long: an alarm; 0: never
   /// This many more than at the last look: an alarm; 0: never.
-  std::uint64_t dead_letters_alarm = 10;
+  std::uint64_t dead_letters_alarm = 1;
   std::uint64_t filter_ahead_max = 10'000; ///< matching messages that wait, per group and partition
   std::uint64_t undecided_max = 10'000;    ///< prepared messages without a decision, per partition
   std::uint64_t rolled_back_ranges_max = 100'000; ///< per partition; beyond: prepares are refused

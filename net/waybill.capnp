@@ -442,6 +442,8 @@ interface Session {
   # Answers when the coordinator has it; other nodes go by it within a second. For administrators. Besides, who has
   # logged in with a password may change it, and make itself a token of 12 hours at the most; and anybody may revoke
   # the token that it has logged in with.
+  checkPassword @81 (user :Text, password :Text) -> (outcome :CheckPasswordOutcome);
+  # Whether the user exists and has this password. For administrators.
   banNode @35 (node :Text, banned :Bool) -> (outcome :Done);
   # No node keeps or makes a link with one that has this name, or a certificate with it.
   nodeStats @15 (resetMemoryPeak :Bool) -> (outcome :NodeStatsOutcome);
@@ -527,6 +529,15 @@ struct UserChange {
   revoke @14 :Text;           # a token, by name or id
   limits @15 :List(UserLimit);
   endConnections @16 :Bool;   # all that it has now
+}
+
+struct CheckPasswordOutcome {
+  union {
+    ok :group {
+      matches @0 :Bool;
+    }
+    error @1 :Error;
+  }
 }
 
 struct ChangeUserOutcome {

@@ -217,6 +217,14 @@ void login_desk::hash(secret password, std::function<void(result<std::string>)> 
     then(failure{ec::overloaded, too_many_passwords});
 }
 
+void login_desk::compare(secret password, std::string hash,
+                         std::function<void(result<bool>)> then) {
+  if (!passwords_.add([password = std::move(password), hash = std::move(hash), then] {
+        then(fits_password(password, hash));
+      }))
+    then(failure{ec::overloaded, too_many_passwords});
+}
+
 void login_desk::look() {
   expire_waiting();
   const auto now = steady_time();

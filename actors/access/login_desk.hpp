@@ -39,6 +39,8 @@ public:
   void log_in(login_request what, std::function<void(login_outcome)> then);
   /// On the thread that checks passwords. @errors as `hash_password`
   void hash(secret password, std::function<void(result<std::string>)> then);
+  /// Likewise. @errors `overloaded`
+  void compare(secret password, std::string hash, std::function<void(result<bool>)> then);
   /// Call now and then: raises or clears the alarm `logins-refused`, and enforces `wait_max`.
   void look();
   void stop();

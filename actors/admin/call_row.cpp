@@ -30,6 +30,7 @@ bool may_change(const model::any_request& request) {
   const auto* const row = row_of(*request.call);
   if (row == nullptr) // the frontend answers it
     return request.call != &model::list_users_request::call &&
+           request.call != &model::check_password_request::call &&
            request.call != &model::list_amqp_definitions_request::call &&
            request.call != &model::describe_amqp_request::call;
   const auto terms = row->terms(request.value.get(), {});

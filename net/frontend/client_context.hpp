@@ -152,6 +152,8 @@ public:
   void list_users(callback<result<user_list>> then);
   /// Others than administrators may change only their own secrets.
   void change_user(user_request request, callback<result<user_details>> then);
+  /// Whether the user has this password. For administrators.
+  void compare_password(std::string name, secret password, callback<result<bool>> then);
   enum class node_ban : std::uint8_t { lifted, imposed };
   void ban_node(std::string name, node_ban ban, callback<result<void>> then);
 

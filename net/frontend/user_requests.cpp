@@ -159,6 +159,16 @@ void serve_change(client_context& client, const model::change_user_request& requ
   });
 }
 
+void serve_check(client_context& client, const model::check_password_request& request,
+                 const model::answer_handler& then) {
+  client.compare_password(request.user, secret{request.password},
+                          [then](const result<bool>& matches) {
+                            if (!matches)
+                              return then(matches.error());
+                            then(model::erased_answer<model::check_password_request>({*matches}));
+                          });
+}
+
 void serve_ban(client_context& client, const model::ban_node_request& request,
                const model::answer_handler& then) {
   using enum client_context::node_ban;
@@ -175,6 +185,7 @@ void serve_ban(client_context& client, const model::ban_node_request& request,
 void add_user_calls(loop& to) {
   to.add_call<model::list_users_request>(serve_list);
   to.add_call<model::change_user_request>(serve_change);
+  to.add_call<model::check_password_request>(serve_check);
   to.add_call<model::ban_node_request>(serve_ban);
 }
 

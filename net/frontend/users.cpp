@@ -81,6 +81,24 @@ void client_context::apply_change(const user_request& request,
                       });
 }
 
+void client_context::compare_password(std::string name, secret password,
+                                      callback<result<bool>> then) {
+  const auto compare = [this, name = std::move(name), password = std::move(password), then] {
+    const auto table = users().table();
+    const auto* const found = table->find(name);
+    if (found == nullptr)
+      return then(false);
+    node().access.logins->compare(password, found->password,
+                                  loop_.from_any_thread<result<bool>>(
+                                      [weak = weak_from_this(), then](const result<bool>& matches) {
+                                        if (const auto self = weak.lock();
+                                            self && !self->is_closed_)
+                                          then(matches);
+                                      }));
+  };
+  if_granted({need{}}, compare, then);
+}
+
 void client_context::ban_node(std::string name, node_ban ban, callback<result<void>> then) {
   const auto apply = [this, name = std::move(name), is_banned = ban == node_ban::imposed, then] {
     const auto line = begin_line((is_banned ? "node ban " : "node unban ") + name);

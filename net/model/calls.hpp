@@ -397,6 +397,13 @@ struct change_user_request {
   action what = action::set;
   user_update update;
 };
+struct password_verdict {
+  bool matches = false;
+};
+struct check_password_request {
+  WAYBILL_ANSWERED_BY(password_verdict);
+  std::string user, password;
+};
 struct ban_node_request {
   WAYBILL_ANSWERED_BY(none);
   std::string node;

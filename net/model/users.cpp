@@ -86,6 +86,9 @@ WAYBILL_CALL(change_user_request, "changeUser",
                  WAYBILL_WIRE(what, "change.kind"),
                  WAYBILL_WIRE(update, "change"),
              });
+WAYBILL_TABLE(password_verdict, "", "", {WAYBILL_WIRE(matches, "matches")});
+WAYBILL_CALL(check_password_request, "checkPassword",
+             {WAYBILL_WIRE(user, "user"), WAYBILL_WIRE(password, "password")});
 WAYBILL_CALL(ban_node_request, "banNode",
              {WAYBILL_WIRE(node, "node"), WAYBILL_WIRE(banned, "banned")});
 

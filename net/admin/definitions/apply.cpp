@@ -82,6 +82,20 @@ void read_unserved(admin_api& cluster, cluster_state& into) {
   into.silent = found.silent;
 }
 
+/// A password that cannot be compared is set again.
+void compare_passwords(admin_api& cluster, const definitions& wanted, cluster_state& into) {
+  try {
+    for (const auto& each : wanted.users)
+      if (const auto password = each.settings.password.value_or("");
+          !password.empty() && into.users.contains(each.name) &&
+          ask(cluster, model::check_password_request{each.name, password}).matches)
+        into.same_passwords.insert(each.name);
+  } catch (const client_error& e) {
+    if (e.code() != ec::not_allowed && e.code() != ec::version_unsupported)
+      throw;
+  }
+}
+
 // ---- Changing -----------------------------------------------------------------------------------
 
 void put_group(admin_api& cluster, const group_definition& group, const planned_change& change) {
@@ -184,6 +198,8 @@ json export_definitions(admin_api& cluster) {
 definitions_plan make_plan(admin_api& cluster, const definitions& wanted, plan_scope scope) {
   cluster_state state;
   read_topics_and_users(cluster, state);
+  if (scope == plan_scope::everything)
+    compare_passwords(cluster, wanted, state);
   const auto& amqp = wanted.amqp;
   try {
     read_nodes_and_amqp(cluster, state);

@@ -14,9 +14,10 @@ struct cluster_state {
   std::map<std::string, topic_info> topics;
   std::map<std::string, std::vector<group_info>> groups; ///< by topic, of those that were asked for
   std::map<std::string, user_info> users;
-  model::amqp_definitions amqp;    ///< with the predeclared exchanges
-  std::set<std::string> unserved;  ///< topics that wait for `cluster adopt`
-  std::vector<std::string> silent; ///< nodes that have not said which such topics they have
+  std::set<std::string> same_passwords{}; ///< users whose password is the one in the definitions
+  model::amqp_definitions amqp;           ///< with the predeclared exchanges
+  std::set<std::string> unserved;         ///< topics that wait for `cluster adopt`
+  std::vector<std::string> silent;        ///< nodes that have not said which such topics they have
 };
 
 /// The number that was asked for, or else that of the first partition.

@@ -221,11 +221,12 @@ planned_change user_update_of(user_definition wanted, const user_info& now) {
       change.details.push_back(
           ("limits." + name).append(": ").append(before).append(" -> ").append(after));
   }
-  // A hash cannot be compared, and people change their passwords.
-  if (settings.password && settings.password->empty() == now.has_password)
-    change.details.emplace_back(now.has_password ? "password: remove" : "password: set");
-  else
+  if (settings.password == "" && !now.has_password)
     settings.password.reset();
+  if (settings.password)
+    change.details.emplace_back(settings.password->empty() ? "password: remove"
+                                : now.has_password         ? "password: change"
+                                                           : "password: set");
   change.request = std::move(wanted);
   return change;
 }
@@ -268,9 +269,12 @@ public:
       refuse(place_of("amqp.bindings", i), amqp_.plan_binding(wanted_.amqp.bindings[i]));
     refuse("`amqp.bindings`: ", amqp_.order_bindings());
     refuse("`amqp.policies`: ", amqp_.order_rerouting_policies());
-    for (const auto& each : wanted_.users)
+    for (auto each : wanted_.users) {
+      if (state_.same_passwords.contains(each.name))
+        each.settings.password.reset();
       if (const auto now = state_.users.find(each.name); now != state_.users.end())
-        add_update(user_update_of(each, now->second));
+        add_update(user_update_of(std::move(each), now->second));
+    }
     return std::move(plan_);
   }
 

@@ -131,6 +131,7 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &list_group_members_request::call,
                                  &list_users_request::call,
                                  &change_user_request::call,
+                                 &check_password_request::call,
                                  &ban_node_request::call,
                                  &describe_amqp_request::call,
                                  &list_amqp_definitions_request::call,
