@@ -13,7 +13,7 @@ RUN groupadd --gid 10002 zookeeper \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends zookeeper \
  && rm -rf /var/lib/apt/lists/* \
- && install -d -o zookeeper -g zookeeper /var/lib/zookeeper
+ && install -d -o zookeeper -g zookeeper -m 700 /var/lib/zookeeper
 COPY packaging/container/zookeeper.cfg /etc/waybill/zookeeper.cfg
 COPY packaging/container/zookeeper-log4j.properties /etc/waybill/zookeeper-log4j.properties
 COPY packaging/container/zookeeper-entrypoint /usr/local/bin/zookeeper-entrypoint
@@ -48,7 +48,7 @@ RUN groupadd --gid 10001 waybill \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
       ca-certificates systemd-standalone-sysusers /tmp/waybill_*.deb \
  && rm -rf /tmp/waybill_*.deb /var/lib/apt/lists/* \
- && install -d -o waybill -g waybill -m 750 /var/lib/waybill
+ && install -d -o waybill -g waybill -m 700 /var/lib/waybill
 COPY packaging/container/waybilld.ini /etc/waybill/waybilld.ini
 COPY packaging/container/waybill-entrypoint /usr/local/bin/waybill-entrypoint
 RUN chmod 644 /etc/waybill/waybilld.ini && chmod 755 /usr/local/bin/waybill-entrypoint

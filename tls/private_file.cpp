@@ -7,9 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 namespace waybill::tls {
 
@@ -19,11 +17,29 @@ constexpr std::size_t file_bytes_max = 1u << 20;
 
 struct open_file {
   const int number;
+  const std::function<int(int)> close = ::close;
   ~open_file() {
     if (number >= 0)
-      ::close(number);
+      close(number);
   }
 };
+
+bool write_whole(const open_file& to, std::string_view bytes, const file_calls& calls) {
+  while (!bytes.empty()) {
+    const auto done = calls.write(to.number, bytes.data(), bytes.size());
+    if (done < 0 && errno != EINTR)
+      return false;
+    bytes.remove_prefix(done < 0 ? 0 : static_cast<std::size_t>(done));
+  }
+  return true;
+}
+
+bool close_to_others(const std::filesystem::path& path) {
+  constexpr mode_t others = S_IRWXG | S_IRWXO;
+  struct stat about {};
+  return ::stat(path.c_str(), &about) == 0 &&
+         ((about.st_mode & others) == 0 || ::chmod(path.c_str(), about.st_mode & ~others) == 0);
+}
 
 failure cannot(std::string_view what, const std::filesystem::path& file) {
   return {errno == ENOENT && what == "read" ? ec::not_found : ec::not_allowed,
@@ -80,24 +96,40 @@ result<std::string> read_secret_file(const std::filesystem::path& file) {
   return std::string{line};
 }
 
-result<void> write_file(const std::filesystem::path& file, std::string_view text, readers who) {
-  auto draft = file.string() + ".XXXXXX";
-  const open_file to{::mkostemp(draft.data(), O_CLOEXEC)};
-  if (to.number < 0)
-    return cannot("written", file);
-  errno = ENOSPC; // the error to report for a short write
-  if (::write(to.number, text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
-      ::fchmod(to.number, static_cast<mode_t>(who)) != 0 || ::fsync(to.number) != 0 ||
-      ::rename(draft.c_str(), file.c_str()) != 0) {
+result<void> write_file(const std::filesystem::path& file, std::string_view text, readers who,
+                        const file_calls& calls) {
+  const auto draft = file.string() + ".new";
+  calls.unlink(draft.c_str()); // one that a crash has left may have another mode
+  const auto mode = static_cast<mode_t>(who);
+  const open_file to{calls.open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode),
+                     calls.close};
+  // Without the sync before the rename, the name may lead to nothing.
+  if (to.number < 0 || (who != readers::by_umask && ::fchmod(to.number, mode) != 0) ||
+      !write_whole(to, text, calls) || calls.fsync(to.number) != 0 ||
+      calls.rename(draft.c_str(), file.c_str()) != 0) {
     auto why = cannot("written", file);
-    ::unlink(draft.c_str());
+    calls.unlink(draft.c_str());
     return why;
   }
   const auto above = file.has_parent_path() ? file.parent_path() : ".";
-  const open_file folder{::open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)};
-  if (folder.number < 0 || ::fsync(folder.number) != 0)
+  const open_file folder{calls.open(above.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC, 0),
+                         calls.close};
+  // EINVAL: this file system does not sync directories.
+  if (folder.number < 0 || (calls.fsync(folder.number) != 0 && errno != EINVAL))
     return cannot("written", file);
   return {};
+}
+
+result<void> make_private(const std::filesystem::path& directory) {
+  if (close_to_others(directory))
+    return {};
+  result<void> outcome;
+  std::error_code error;
+  for (std::filesystem::directory_iterator each{directory, error}, end; each != end;
+       each.increment(error))
+    if (!close_to_others(each->path()))
+      outcome = cannot("closed to other users", each->path());
+  return error ? cannot("closed to other users", directory) : outcome;
 }
 
 } // namespace waybill::tls

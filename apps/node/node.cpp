@@ -179,7 +179,7 @@ struct node::impl {
     if (!told)
       return told.error();
     front = *std::move(told);
-    auto opened = store::open(options_of(config, options));
+    auto opened = open_private_store(options_of(config, options), options);
     if (!opened)
       return opened.error();
     const auto& settings = config.values();

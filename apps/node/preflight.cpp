@@ -3,6 +3,7 @@
 
 #include "actors/links/link_stream.hpp"
 #include "storage/file_system.hpp"
+#include "tls/private_file.hpp"
 
 #include <algorithm>
 
@@ -35,6 +36,15 @@ result<void> check_data_directory(const node_settings& settings) {
                      ", so confirmed messages would be lost with the container. Mount a volume "
                      "there. For a test, set node.allow-volatile = true "
                      "(WAYBILLD_NODE_ALLOW_VOLATILE=true)"};
+}
+
+result<std::unique_ptr<store>> open_private_store(const store_options& settings,
+                                                  const node_options& node) {
+  auto opened = store::open(settings);
+  if (opened)
+    if (const auto closed = tls::make_private(settings.directory); !closed)
+      node.log(log_level::warning, closed.error().detail);
+  return opened;
 }
 
 } // namespace waybill

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include <malloc.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace {
@@ -103,6 +104,7 @@ int run(waybill::node_config& config) {
   const auto signals = all_signals();
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   std::signal(SIGPIPE, SIG_IGN); // a peer that hangs up is an error of its connection alone
+  ::umask(S_IRWXG | S_IRWXO);    // its files hold messages and password hashes
   const auto manager = service_manager::of_environment();
   auto started = node::start(config, {write_log});
   if (!started) {

@@ -4,7 +4,7 @@ add_library(waybill_client STATIC
   kept_messages.cpp producer.cpp producer_decisions.cpp producer_face.cpp producer_growth.cpp producer_lanes.cpp producer_opening.cpp producer_ways.cpp
   consumer.cpp consumer_credit.cpp consumer_subscription.cpp consumer_settling.cpp consumer_ways.cpp
   consume.cpp consumer_idle.cpp consumer_take.cpp waiting.cpp
-  client.cpp own_books.cpp replace_file.cpp admin.cpp admin_call.cpp alarm_teller.cpp dead_letters.cpp receipts.cpp
+  client.cpp own_books.cpp admin.cpp admin_call.cpp alarm_teller.cpp dead_letters.cpp receipts.cpp
   browse.cpp check_back.cpp transactions.cpp credentials.cpp link_login.cpp
   node_directory.cpp node_search.cpp consumer_transact.cpp transact.cpp transact_attempt.cpp)
 # The kernel's header for TCP, which knows more, and the library's exclude each other.

@@ -1,8 +1,8 @@
 // The sums of a client's own books, their text, and the thread that writes the file.
 #include "net/client/own_books.hpp"
 
-#include "net/client/replace_file.hpp"
 #include "storage/model/text_encoding.hpp"
+#include "tls/private_file.hpp"
 
 #include <sys/file.h>
 
@@ -169,12 +169,12 @@ result<void> own_books::save() {
       return {};
     now = sums_;
   }
-  auto written = client_parts::replace_file(path_, now.to_text());
+  auto written = tls::write_file(path_, now.to_text(), tls::readers::by_umask);
   if (written)
     return {};
   const std::lock_guard lock{mutex_};
   is_dirty_ = true; // tried again, also when nothing more comes
-  return failure{written.error().code, "the ledger " + written.error().detail};
+  return failure{ec::not_found, "the ledger " + written.error().detail};
 }
 
 void own_books::run() {

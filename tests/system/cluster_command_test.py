@@ -46,6 +46,8 @@ def everybody_runs(cluster):
     must("and speaks it there", all(map(speaks_amqp, cluster.amqp)))
     must("each has its address for Kafka", [found[name]["kafka"] for name in EVERYBODY] == [None, *cluster.kafka], found)
     until("and advertises it", lambda: kafka_brokers(cluster.kafka[0]) == set(cluster.kafka))
+    must("no other user can read their data", all((cluster.directory / each).stat().st_mode & 0o077 == 0
+                                                  for each in ("zookeeper", "cluster.json")))
     say("up: ZooKeeper and three nodes, and each of them answers")
 
 

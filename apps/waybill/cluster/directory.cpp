@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <fstream>
 #include <sys/file.h>
+#include <sys/stat.h>
 #include <thread>
 
 namespace waybill::cli::cluster {
@@ -28,20 +29,14 @@ failure no_use(const path& what, const std::string& why) {
   return {ec::not_allowed, "`" + what.string() + "` cannot be used: " + why + "."};
 }
 
-/// Writes the whole file or nothing: a run that is broken off leaves the old file.
 result<void> write_file(const path& file, const std::string& text) {
-  const path draft = file.string() + ".new";
-  std::ofstream out{draft, std::ios::trunc};
-  out << text;
-  out.close();
-  if (!out || std::rename(draft.c_str(), file.c_str()) != 0)
-    return no_use(file, std::strerror(errno));
-  return {};
+  return tls::write_file(file, text, tls::readers::owner);
 }
 
 } // namespace
 
 result<directory_lock> directory_lock::take(const path& directory) {
+  ::umask(S_IRWXG | S_IRWXO); // the cluster's processes inherit it
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   if (error)
@@ -90,14 +85,14 @@ result<void> remember(const plan& p) {
   std::filesystem::create_directories(zookeeper, error);
   if (error)
     return no_use(zookeeper, error.message());
+  // Only a file system without modes refuses this, and the nodes warn of that.
+  static_cast<void>(tls::make_private(zookeeper));
   if (auto written = write_file(zookeeper / "zoo.cfg", zookeeper_configuration(p)); !written)
     return written;
   if (auto written = write_file(zookeeper / "log4j.properties", zookeeper_logging()); !written)
     return written;
   if (!std::filesystem::exists(secret_file_of(p), error))
-    if (auto written =
-            tls::write_file(secret_file_of(p), tls::random_secret(), tls::readers::owner);
-        !written)
+    if (auto written = write_file(secret_file_of(p), tls::random_secret()); !written)
       return written;
   return write_file(plan_file(p.directory), json_line({{"version", 1},
                                                        {"nodes", p.nodes},

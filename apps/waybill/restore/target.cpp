@@ -4,9 +4,10 @@
 
 #include "net/admin/json.hpp"
 #include "net/client/client.hpp"
-#include "net/client/replace_file.hpp"
+#include "tls/private_file.hpp"
 
 #include <sys/file.h>
+#include <sys/stat.h>
 
 #include <array>
 #include <cstdlib>
@@ -130,6 +131,8 @@ target::target(fs::path directory, writer who, const limits& bounds,
     throw file_error(directory_, e.code().message());
   }
   data_ = value_of(store::open(options_for(directory_, bounds.storage)));
+  // Only a file system without modes refuses this, and a node warns of that.
+  static_cast<void>(tls::make_private(directory_));
   if (marker_ == marker::restoring || marker_ == marker::first_pass)
     require(data_->write({{}, {{origin_key, "1\n{}"}}, {}}));
   check_unused_by_node();
@@ -142,6 +145,7 @@ target::~target() = default;
 void target::take_directory(writer who) {
   if (fs::create_directories(directory_))
     fs::permissions(directory_, fs::perms::owner_all);
+  ::umask(S_IRWXG | S_IRWXO); // only now, so that the directories above stay open
   lock_ = std::make_unique<directory_lock>(directory_);
   marker_ = read_marker(directory_ / restore_marker);
   const auto name = "`" + directory_.string() + "`";
@@ -179,8 +183,9 @@ void target::mark(marker next) {
   if (next == marker_)
     return;
   if (next != marker::none)
-    require(client_parts::replace_file(
-        file.string(), std::string{marker_texts.at(static_cast<std::size_t>(next))} + "\n"));
+    require(tls::write_file(file,
+                            std::string{marker_texts.at(static_cast<std::size_t>(next))} + "\n",
+                            tls::readers::owner));
   else if (::unlink(file.c_str()) != 0 || !lock_->sync())
     throw file_error(file, std::generic_category().message(errno));
   marker_ = next;

@@ -142,7 +142,8 @@ void certs_folder::sign_with_new_authority() const {
   const auto signer = authority("ca.next.key");
   for (const auto& [node, each] : nodes())
     issue_by(signer, node, hosts_in(each));
-  std::filesystem::rename(at_ / "ca.next.key", at_ / "ca.key");
+  must_have(tls::write_file(at_ / "ca.key", signer.key, readers::owner));
+  std::filesystem::remove(at_ / "ca.next.key"); // if a power cut undoes this, the step is repeated
 }
 
 void certs_folder::drop_old_authority() const {

@@ -1,8 +1,8 @@
 // A client's ledger is replaced on a disk that forgets what was not synced, and whose power fails
 // after each call: the old one or the new one is there, whole.
 #include "net/client/own_books.hpp"
-#include "net/client/replace_file.hpp"
 #include "tests/support/fault_disk.hpp"
+#include "tls/private_file.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -36,13 +36,14 @@ public:
     disk_.make_directory("/home");
     disk_.sync_all();
   }
-  [[nodiscard]] client_parts::file_calls calls() {
-    return {.open = [this](const char* path, int flags) { return open(path, flags); },
+  [[nodiscard]] tls::file_calls calls() {
+    return {.open = [this](const char* path, int flags, mode_t) { return open(path, flags); },
             .write = [this](int file, const void* bytes,
                             std::size_t count) { return write(file, bytes, count); },
             .fsync = [this](int file) { return fsync(file); },
             .close = [](int) { return 0; },
-            .rename = [this](const char* from, const char* to) { return rename(from, to); }};
+            .rename = [this](const char* from, const char* to) { return rename(from, to); },
+            .unlink = [](const char*) { return 0; }};
   }
   [[nodiscard]] bool is_off() const { return is_off_; }
   [[nodiscard]] std::size_t calls_made() const { return calls_; }
@@ -125,7 +126,7 @@ left after_cut(const trouble& what) {
   disk_in_trouble disk{what};
   std::optional<std::string> old;
   for (const auto& text : versions()) {
-    const bool is_written{client_parts::replace_file(ledger, text, disk.calls())};
+    const bool is_written{tls::write_file(ledger, text, tls::readers::by_umask, disk.calls())};
     if (disk.is_off()) {
       const auto found = disk.read();
       if (found == text)
@@ -179,18 +180,20 @@ TEST_CASE("the same power cuts find a ledger that was not synced, and a name tha
 
 TEST_CASE("a disk that is full at any step leaves a whole ledger, and it is told") {
   disk_in_trouble sound{{}};
-  REQUIRE(client_parts::replace_file(ledger, versions()[0], sound.calls()));
+  REQUIRE(tls::write_file(ledger, versions()[0], tls::readers::by_umask, sound.calls()));
   const auto calls_before = sound.calls_made();
-  REQUIRE(client_parts::replace_file(ledger, versions()[1], sound.calls()));
+  REQUIRE(tls::write_file(ledger, versions()[1], tls::readers::by_umask, sound.calls()));
   for (auto call = calls_before + 1; call <= sound.calls_made(); ++call) {
     CAPTURE(call);
     disk_in_trouble disk{{.full_at = call}};
-    REQUIRE(client_parts::replace_file(ledger, versions()[0], disk.calls()));
-    const auto written = client_parts::replace_file(ledger, versions()[1], disk.calls());
+    REQUIRE(tls::write_file(ledger, versions()[0], tls::readers::by_umask, disk.calls()));
+    const auto written =
+        tls::write_file(ledger, versions()[1], tls::readers::by_umask, disk.calls());
     REQUIRE_FALSE(written);
-    CHECK(written.error().detail == "`" + ledger + "` cannot be written: No space left on device");
+    CHECK(written.error().detail == ledger + " cannot be written: No space left on device");
     CHECK((disk.read() == versions()[0] || disk.read() == versions()[1]));
-    REQUIRE(client_parts::replace_file(ledger, versions()[1], disk.calls())); // there is room again
+    REQUIRE(tls::write_file(ledger, versions()[1], tls::readers::by_umask,
+                            disk.calls())); // there is room again
     CHECK(disk.read() == versions()[1]);
   }
 }
