@@ -8,6 +8,7 @@
 #include <cstring>
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 namespace waybill::cli {
@@ -46,6 +47,14 @@ write_outcome write_out(int fd, std::string_view bytes, int stop_fd) {
     else if (errno != EINTR && errno != EAGAIN)
       return {outcome.bytes, write_end::failed, std::strerror(errno)};
   }
+  return outcome;
+}
+
+write_outcome write_durably(int fd, std::string_view bytes, int stop_fd, int (*sync)(int)) {
+  auto outcome = write_out(fd, bytes, stop_fd);
+  if (struct stat about{}; ::fstat(fd, &about) == 0 && S_ISREG(about.st_mode) && sync(fd) != 0 &&
+                           errno != EINVAL) // EINVAL: its file system cannot sync
+    return {0, write_end::failed, std::strerror(errno)};
   return outcome;
 }
 

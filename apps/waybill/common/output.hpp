@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <unistd.h>
 
 namespace waybill::cli {
 
@@ -23,6 +24,10 @@ struct write_outcome {
 
 /// Blocks until all bytes are taken, unless `stop_fd` (-1: none) becomes readable during a wait.
 [[nodiscard]] write_outcome write_out(int fd, std::string_view bytes, int stop_fd);
+
+/// Likewise, and syncs a regular file. After a failed sync no byte counts as taken.
+[[nodiscard]] write_outcome write_durably(int fd, std::string_view bytes, int stop_fd,
+                                          int (*sync)(int) = ::fdatasync);
 
 /// An answer could not be written, so the command has failed.
 struct output_error : std::runtime_error {

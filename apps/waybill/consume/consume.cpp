@@ -169,7 +169,7 @@ private:
   }
 
   void write_and_settle(consumer& from, const taken_messages& taken) {
-    const auto outcome = write_out(STDOUT_FILENO, taken.text, stop_signal::descriptor());
+    const auto outcome = write_durably(STDOUT_FILENO, taken.text, stop_signal::descriptor());
     const auto whole = static_cast<std::size_t>(
         std::upper_bound(taken.ends.begin(), taken.ends.end(), outcome.bytes) - taken.ends.begin());
     if (ids_) {

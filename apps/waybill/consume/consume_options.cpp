@@ -23,9 +23,9 @@ constexpr const char* consume_explanation =
   waybill consume orders --group audit --filter "region = 'eu' AND amount > 100"
   waybill consume prices --group cache --broadcast
 
-A message is acknowledged only after its line was written to standard output. After a crash, a
-message may therefore be written twice, but none is missed. Unwritten messages are requeued without
-counting an attempt. With `raw`, a body that contains newlines takes several lines.
+A message is acknowledged only after its line was written to standard output, and in a file synced.
+After a crash, a message may therefore be written twice, but none is missed. Unwritten messages are
+requeued without counting an attempt. With `raw`, a body with newlines takes several lines.
 
 If the output is a pipe, a message is acknowledged once the reader has read it. When the reader
 exits (`| head -2`), the messages left in the pipe are requeued. A reader such as `head` may read

@@ -9,6 +9,19 @@
 using namespace waybill::cli;
 using namespace waybill::cli::testing;
 
+TEST_CASE("bytes in a file count only once they are synced", "[output]") {
+  const scratch place;
+  const int file = ::open(place.file("out").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  CHECK(write_durably(file, "one\n", -1).bytes == 4);
+  const auto outcome = write_durably(file, "two\n", -1, [](int) {
+    errno = EIO;
+    return -1;
+  });
+  CHECK(outcome.bytes == 0);
+  CHECK(outcome.end == write_end::failed);
+  ::close(file);
+}
+
 TEST_CASE("a slow reader gets every byte", "[output]") {
   pipe_ends ends;
   const std::string bytes(1'000'000, 'x');
