@@ -57,7 +57,7 @@ TEST_CASE("every scalar type of AMQP can be filtered") {
 TEST_CASE("an AMQP value that cannot be compared is invalid") {
   CHECK(with_field('F', "", "a = 'x'") ==
         "the header `a` is an AMQP array or table, which cannot be compared");
-  CHECK(with_field('f', "\x7f\x80\0\0"sv, "a > 1") == "the header `a` is not a number: `inf`");
+  CHECK(with_field('f', "\x7f\x80\0\0"sv, "a > 1") == "the header `a` is not a number");
 }
 
 TEST_CASE("a native header named amqp is an ordinary header") {

@@ -36,7 +36,7 @@ TEST_CASE("KEY is the key, TAGS is the header tag, and any header can be named i
   CHECK(verdict_text("KEY LIKE 'order-%' AND TAGS = 'paid'", message) == "matches");
   CHECK(verdict_text(R"("KEY" = 1 AND "TAGS" IS NULL AND "a-""b" = '')", message) == "matches");
   CHECK(verdict_text("a.b = 1 AND a.b <> 2 AND Tag IS NULL", message) == "matches");
-  CHECK(verdict_text("KEY > 1", message) == "the key is not a number: `order-17`");
+  CHECK(verdict_text("KEY > 1", message) == "the key is not a number");
   CHECK(verdict_text("KEY IS NULL", {}) == "matches");
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("RocketMQ's further syntax is understood") {
     CHECK(verdict_text("NOT (" + filter + ")", message) == "filtered");
   }
   CHECK(verdict_text("missing NOT CONTAINS 'x' OR missing OR NOT missing", message) == "filtered");
-  CHECK(verdict_text("a", message) == "the header `a` is neither true nor false: `x%_y`");
+  CHECK(verdict_text("a", message) == "the header `a` is neither true nor false");
   for (const auto* const older : {"contains = 1 AND ENDSWITH IS NULL", "a = '-- /*'", "KEYS = 'k'"})
     CHECK(bool{filter_expression::parse(older)});
 }
@@ -94,14 +94,13 @@ TEST_CASE("numbers are compared exactly, in every notation") {
   CHECK(with_a("1.0", "a = '1'") == "filtered");
 }
 
-TEST_CASE("a header of the wrong type is invalid, with a short and printable reason") {
+TEST_CASE("a header of the wrong type is invalid, and the reason does not show its value") {
   for (const std::string wrong : {"", " 1", "1 ", "-", ".", "1e", "e1", "1.2.3", "1,5", "0x10",
                                   "nan", "inf", "--1", "1e1000000000"})
-    CHECK(with_a(wrong, "a <> 1") == "the header `a` is not a number: `" + wrong + "`");
-  CHECK(with_a(repeated("9", 513), "a > 1") ==
-        "the header `a` is not a number: `" + repeated("9", 40) + "…`");
-  CHECK(with_a("\xff\né", "NOT a > 1") == "the header `a` is not a number: `??é`");
-  CHECK(with_a("yes", "a = TRUE") == "the header `a` is neither true nor false: `yes`");
+    CHECK(with_a(wrong, "a <> 1") == "the header `a` is not a number");
+  CHECK(with_a(repeated("9", 513), "a > 1") == "the header `a` is not a number");
+  CHECK(with_a("\xff\né", "NOT a > 1") == "the header `a` is not a number");
+  CHECK(with_a("yes", "a = TRUE") == "the header `a` is neither true nor false");
   CHECK(with_a("True", "a = TRUE AND a <> FALSE") == "matches");
   CHECK(with_a("FALSE", "a = false") == "matches");
 }
@@ -112,7 +111,7 @@ TEST_CASE("a header of the wrong type counts only if the verdict depends on it")
   CHECK(verdict_text("amount > 1 AND missing = 1", message) == "filtered");
   CHECK(verdict_text("amount > 1 OR kind = 'note'", message) == "matches");
   CHECK(verdict_text("size > 1 AND kind = 'order' OR amount > 1", message) ==
-        "the header `amount` is not a number: `much`");
+        "the header `amount` is not a number");
 }
 
 TEST_CASE("a wrong filter is refused with its column") {

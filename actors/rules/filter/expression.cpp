@@ -103,18 +103,16 @@ node_answer answer_node(const syntax_node& node, filter_subjects& subjects) {
   return so_far;
 }
 
+/// Without the value: users who may not read messages see the reasons of dead letters.
 std::string wrong_type_reason(const syntax_node& condition, filter_subjects& subjects) {
   const auto name = condition.subject == subject_kind::header
                         ? "the header " + excerpt_of(condition.header)
                     : condition.subject == subject_kind::key ? "the key"
                                                              : "KEYS";
-  const auto subject = subjects.of(condition);
-  if (subject.kind == header_kind::compound)
+  if (subjects.of(condition).kind == header_kind::compound)
     return name + " is an AMQP array or table, which cannot be compared";
   return name +
-         (condition.kind == node_kind::is_true ? " is neither true nor false: "
-                                               : " is not a number: ") +
-         excerpt_of(subject.text);
+         (condition.kind == node_kind::is_true ? " is neither true nor false" : " is not a number");
 }
 
 filter_verdict verdict_of(const syntax_node& root, filter_subjects& subjects) {
