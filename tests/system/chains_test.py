@@ -141,6 +141,20 @@ def a_node_starts_with_the_only_files_it_has(w: Watched) -> None:
     must("the alarm stays", any("connects to them" in each for each in w.alarms()))
 
 
+def an_expired_ca_signs_nothing(binaries: pathlib.Path) -> None:
+    cli = CommandLine(binaries, free_port())
+    cli.call("certs", "new", "certs", "depot-1=localhost")
+    certify("ended", "ended", -1, IS_CA)
+    for kind in "crt", "key":
+        os.replace(f"ended.{kind}", f"certs/ca.{kind}")
+    for command in ("renew", "certs"), ("new", "certs", "depot-2"):
+        status, said = cli.try_call("certs", *command)
+        must("the way out is named", status == 1 and "CA expired" in said and "change-ca" in said, said)
+    for _ in range(3):
+        cli.call("certs", "change-ca", "certs", "--unchecked")
+    cli.call("certs", "renew", "certs", "--all")
+
+
 def main(binaries: pathlib.Path) -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-chains-") as folder:
         os.chdir(folder)
@@ -152,6 +166,7 @@ def main(binaries: pathlib.Path) -> None:
         certify("leaf", "root", 365, IS_NODE)
         install("ca", "root")
         install("node", "leaf")
+        an_expired_ca_signs_nothing(binaries)
         w = Watched(binaries)
         try:
             w.node.start()

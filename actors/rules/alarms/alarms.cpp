@@ -280,7 +280,8 @@ constexpr std::array kinds{
                "again within ten seconds."},
     alarm_kind{"certificate-expires",
                "A certificate of the node, its CA or a user expires soon, or has expired.",
-               "Renew it. For nodes, run `waybill certs renew DIRECTORY` and copy their folders."},
+               "Renew it. For nodes, run `waybill certs renew DIRECTORY`, or for their CA `waybill "
+               "certs change-ca DIRECTORY`, and copy their folders."},
     alarm_kind{"logins-refused", "At least 100 logins were refused within a minute.",
                "The node's log (`journalctl -u waybilld`) names the address and the reason. Fix "
                "that client, or block its address."},

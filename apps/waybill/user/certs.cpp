@@ -100,6 +100,7 @@ status new_certificates(context& c, const certs_settings& s) {
 
 status renew_certificates(context& c, const certs_settings& s) {
   const certs_folder folder{s.folder};
+  folder.check_authority();
   const auto soon = this_moment() + renewed_within;
   std::vector<std::string> written;
   for (const auto& [node, each] : folder.nodes())

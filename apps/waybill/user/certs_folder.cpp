@@ -114,7 +114,18 @@ void certs_folder::combine(const std::string& node) const {
 }
 
 void certs_folder::issue(const std::string& node, const std::vector<std::string>& hosts) const {
+  check_authority();
   issue_by(authority("ca.key"), node, hosts);
+}
+
+void certs_folder::check_authority() const {
+  const auto all = authorities();
+  const auto ends = (stage() == change::both_trusted ? all.front() : all.back()).ends;
+  if (ends <= tls::time_now())
+    throw client_error{{ec::not_allowed, "The CA expired on " + iso_time(ends) +
+                                             ", so nothing that it signs is valid: replace it "
+                                             "with `waybill certs change-ca " +
+                                             at_.string() + "`."}};
 }
 
 void certs_folder::renew(const std::string& node) const { issue(node, hosts_in(nodes().at(node))); }

@@ -18,6 +18,8 @@ public:
   bool begin();
   /// Oldest first. There are two while one CA replaces the other.
   [[nodiscard]] std::vector<tls::certificate> authorities() const;
+  /// Throws if the CA that signs has expired.
+  void check_authority() const;
   /// By node.
   [[nodiscard]] std::map<std::string, tls::certificate> nodes() const;
   /// Issues a new key and certificate for the node, by the CA that signs now.
