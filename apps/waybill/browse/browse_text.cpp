@@ -3,6 +3,7 @@
 
 #include "apps/waybill/audit/trace_text.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "storage/model/pieces.hpp"
 
 #include <algorithm>
 
@@ -13,6 +14,10 @@ namespace {
 constexpr std::size_t key_max = 30; ///< in the short form
 constexpr std::size_t words_max = 1'000;
 constexpr std::size_t line_max = 1'000'000;
+
+bool deletes_its_key(const browsed_message& m) {
+  return is_tombstone({m.key, {m.headers.begin(), m.headers.end()}, m.body});
+}
 
 } // namespace
 
@@ -33,6 +38,8 @@ std::string short_text(const std::string& topic, const browsed_message& m, std::
     text += "  settled";
   if (!m.filter_error.empty())
     text += "\n  The filter cannot be evaluated: " + printable(m.filter_error, words_max);
+  if (deletes_its_key(m))
+    return text + "\n  (tombstone)\n";
   return text + "\n  " + (m.body.empty() ? "(empty)" : printable(m.body, body_max)) + "\n";
 }
 
@@ -58,7 +65,8 @@ std::string whole_text(const std::string& topic, const browsed_message& m,
     text += shown_row("Prepared", admin::transaction_text(m.transaction));
   for (const auto& each : groups)
     text += shown_row("Group", printable(each.group, words_max) + ": it " + standing_text(each));
-  text += shown_row("Body", counted(m.body.size(), "byte"));
+  text +=
+      shown_row("Body", deletes_its_key(m) ? "none: a tombstone" : counted(m.body.size(), "byte"));
   if (m.body.empty())
     return text;
   text += "\n";
