@@ -70,6 +70,12 @@ bool takes(const std::string& key, std::string_view text) {
   return known && !assign(*known, {std::string{text}, false}, ignored);
 }
 
+/// Whether the key's value is a text, of which a `;` could be a part.
+bool takes_text(const std::string& key) {
+  const auto* known = find_option(key);
+  return known != nullptr && std::holds_alternative<std::string>(known->read(node_settings{}));
+}
+
 /// Recognises the quotes that word processors put in place of plain ones.
 bool begins_with_printed_quote(std::string_view text) {
   constexpr std::array quotes{"\xe2\x80\x9c", "\xe2\x80\x9d", "\xe2\x80\x9e", "\xe2\x80\x98",
@@ -168,7 +174,7 @@ private:
     if (text.empty() || text.front() == ';')
       return wrong(key + no_value);
     if (text.front() != '"' && text.front() != '\'')
-      return read_bare(trim(text.substr(0, text.find(';'))), key);
+      return read_bare(text, key);
     const char quote = text.front();
     written_value value{"", true};
     for (std::size_t i = 1; i < text.size(); ++i) {
@@ -192,11 +198,18 @@ private:
     return wrong(key + " = " + shown(text) + " lacks its closing quote");
   }
 
-  /// A value without quotes, and what `#` means in it.
-  result<written_value> read_bare(std::string_view text, const std::string& key) {
+  /// A value without quotes, and what `;` and `#` mean in it.
+  result<written_value> read_bare(std::string_view rest, const std::string& key) {
+    const auto semicolon = std::min(rest.find(';'), rest.size());
+    const auto text = trim(rest.substr(0, semicolon));
     if (begins_with_printed_quote(text))
       return wrong(key + " = " + shown(text) + " has typographic quotes: use \"");
     const auto comment = find_comment(text);
+    if (comment == std::string_view::npos && text.size() == semicolon &&
+        semicolon + 1 < rest.size() && takes_text(key))
+      return wrong(key + " = " + shown(rest) +
+                   " is ambiguous, because ; starts a comment: separate a list with commas, put "
+                   "a space before a comment, or put the value in quotes");
     if (comment == std::string_view::npos)
       return written_value{std::string{text}, false};
     if (takes(key, text))

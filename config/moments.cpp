@@ -81,8 +81,10 @@ std::optional<clock_time> take_clock(text_eater& from) {
   return t;
 }
 
-/// `Z`, `UTC`, `+01:00` or `-05:30`: the span to subtract to get UTC.
-std::optional<std::chrono::minutes> take_offset(text_eater& from) {
+/// `Z`, `UTC`, `+01:00` or `-0530`: the span to subtract to get UTC. Behind a time of day also
+/// `+01`, as PostgreSQL writes it; behind a date that could be an hour.
+std::optional<std::chrono::minutes> take_offset(text_eater& from,
+                                                const std::optional<clock_time>& behind) {
   from.take(" ");
   if (from.take("Z") || from.take("UTC"))
     return std::chrono::minutes{0};
@@ -90,8 +92,8 @@ std::optional<std::chrono::minutes> take_offset(text_eater& from) {
   if (!is_east && !from.take("-"))
     return std::nullopt;
   const auto hours = from.number(2, 0, 14);
-  from.take(":");
-  const auto minutes = from.number(2, 0, 59);
+  const bool has_minutes = from.take(":") || !from.is_empty() || !behind;
+  const auto minutes = has_minutes ? from.number(2, 0, 59) : 0;
   if (!hours || !minutes)
     return std::nullopt;
   const auto span = std::chrono::hours{*hours} + std::chrono::minutes{*minutes};
@@ -157,16 +159,16 @@ std::optional<wall_time> parse_time(std::string_view text) {
   const auto day = a_day(year, month, from.number(2, 1, 31));
   if (!day)
     return std::nullopt;
-  clock_time at;
+  std::optional<clock_time> given;
   if (from.take("T") || from.take(" ")) {
-    const auto found = take_clock(from);
-    if (!found)
+    given = take_clock(from);
+    if (!given)
       return std::nullopt;
-    at = *found;
   }
+  const auto at = given.value_or(clock_time{});
   if (from.is_empty())
     return from_local(*day, at);
-  const auto offset = take_offset(from);
+  const auto offset = take_offset(from, given);
   if (!offset || !from.is_empty())
     return std::nullopt;
   return wall_time{std::chrono::sys_days{*day}} + std::chrono::hours{at.hour} +

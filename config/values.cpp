@@ -59,8 +59,6 @@ read_value read_factor(std::string_view text) {
 read_value read_as(const setting_value& like, const option& key, const written_value& written) {
   if (std::holds_alternative<std::string>(like))
     return {reading::fine, written.text};
-  if (written.quoted)
-    return {};
   if (std::holds_alternative<bool>(like)) {
     const auto given = parse_boolean(written.text);
     return {given ? reading::fine : reading::wrong_type, given.value_or(false)};
@@ -142,7 +140,9 @@ std::optional<std::vector<std::string>> parse_server_list(std::string_view text)
   std::vector<std::string> servers;
   for (std::size_t from = 0; from <= text.size();) {
     const auto comma = std::min(text.find(',', from), text.size());
-    const auto address = parse_listen_address(text.substr(from, comma - from));
+    auto item = text.substr(from, comma - from);
+    item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
+    const auto address = parse_listen_address(item.substr(0, item.find_last_not_of(' ') + 1));
     if (!address || address->port == 0 || address->host == "*")
       return std::nullopt;
     servers.push_back(to_string(*address));
@@ -186,8 +186,7 @@ std::optional<std::string> assign(const option& key, const written_value& writte
     problem = "needs a unit, as in " + written.text + "s or " + written.text + "ms";
   else if (std::holds_alternative<std::string>(like))
     problem = "is not valid";
-  return problem + ": expected " + key.allowed +
-         (given.how == reading::wrong_type && written.quoted ? ", without quotes" : "");
+  return problem + ": expected " + key.allowed;
 }
 
 } // namespace waybill

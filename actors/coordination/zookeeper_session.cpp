@@ -99,8 +99,8 @@ void watched(zhandle_t* handle, int type, int state, const char* path, void* con
 }
 
 /// The C client splits at the last colon, and looks an IPv6 address up exactly as written.
-std::string without_brackets(std::string servers) {
-  std::erase_if(servers, [](char each) { return each == '[' || each == ']'; });
+std::string bare_addresses(std::string servers) {
+  std::erase_if(servers, [](char each) { return each == '[' || each == ']' || each == ' '; });
   return servers;
 }
 
@@ -129,7 +129,7 @@ result<std::unique_ptr<zookeeper_session>> zookeeper_session::open(const zookeep
                                                                    outbox tell) {
   auto made = std::make_unique<impl>(std::move(tell));
   made->handle =
-      zookeeper_init2(without_brackets(options.servers).c_str(), watched,
+      zookeeper_init2(bare_addresses(options.servers).c_str(), watched,
                       static_cast<int>(options.session_timeout.count()), nullptr,
                       const_cast<outbox*>(&made->tell), ZOO_NO_LOG_CLIENTENV, ignore_log);
   if (!made->handle)

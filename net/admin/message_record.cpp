@@ -61,6 +61,13 @@ bool read_bytes(const json& object, const std::string& name, std::string& into) 
   return true;
 }
 
+/// Databases and data frames write `null` for what is absent.
+json without_nulls(json object) {
+  for (auto each = object.begin(); each != object.end();)
+    each = each->is_null() ? object.erase(each) : std::next(each);
+  return object;
+}
+
 /// A list of `{name, value}`, or an object, as people write it.
 headers read_headers(const json& from) {
   headers all;
@@ -71,9 +78,10 @@ headers read_headers(const json& from) {
     throw bad_record{"`headers` is " + std::string{from.type_name()} +
                      ", but must be a list of {\"name\", \"value\"}"};
   else
-    for (const auto& each : from) {
+    for (const auto& given : from) {
+      const auto each = given.is_object() ? without_nulls(given) : json::object();
       std::string name, value;
-      if (!each.is_object() || !each.contains("name"))
+      if (!each.contains("name"))
         throw bad_record{"a header has no `name`"};
       name = each.contains("name_base64") ? from_base64(text_in(each, "name_base64"), "name_base64")
                                           : text_in(each, "name");
@@ -111,6 +119,11 @@ json parse_object(std::string_view line) {
   if (!object.is_object())
     throw bad_record{"it is " + std::string{object.type_name()} +
                      ", not an object: a message is {\"key\": …, \"body\": …}"};
+  const bool names_body = object.contains("body");
+  object = without_nulls(std::move(object));
+  if (names_body && !object.contains("body") && !object.contains("body_base64"))
+    throw bad_record{"`body` is null, which may mean an empty body or a tombstone: write \"\", and "
+                     "for a tombstone add the header waybill-tombstone"};
   if (object.contains("transaction"))
     throw bad_record{"its transaction is " + in_marks(text_in(object, "transaction")) +
                      ", and only committed messages may be published: use `waybill export`"};

@@ -41,6 +41,7 @@ class Broker:
 
     def __init__(self, binaries: pathlib.Path, work: pathlib.Path, name: str, *flags: str) -> None:
         port = programs.free_port()
+        self.binaries, self.port = binaries, port
         self.work, self.cli = work, programs.CommandLine(binaries, port)
         self.amqp, self.http = (f"127.0.0.1:{programs.free_port()}" for _ in range(2))
         self.log = work / f"{name}.log"
@@ -220,6 +221,29 @@ def grants_apply(broker: Broker) -> None:
     say("each change needs the caller's grant")
 
 
+def a_new_password_is_applied(broker: Broker) -> None:
+    def works(password: str) -> bool:
+        cli = programs.CommandLine(broker.binaries, broker.port)
+        cli.environment.update(WAYBILL_USER="rotated", WAYBILL_SECRET=password)
+        return cli.try_call("topic", "list")[0] == 0
+
+    wanted = {"users": [{"user": "rotated", "password_file": "rotated.password"}]}
+    (broker.work / "rotated.password").write_text(PASSWORD)
+    expect(broker.apply(wanted), 0, "create user rotated")
+    (broker.work / "rotated.password").write_text(PASSWORD + " staple")
+    expect(broker.apply(wanted, "--dry-run"), 1, "password: change")
+    must("a dry run keeps the password", works(PASSWORD))
+    expect(broker.apply(wanted), 0, "password: change")
+    must("only the new password works", works(PASSWORD + " staple") and not works(PASSWORD))
+    say("a password follows its file")
+
+
+def the_default_exchange_is_passed_over(broker: Broker) -> None:
+    listed = {"queues": [{"name": "listed"}], "exchanges": [{"name": "", "type": "direct"}],
+              "bindings": [{"source": "", "destination": "listed", "routing_key": "listed"}]}
+    expect(broker.apply(listed, "--from-rabbitmq"), 0, "create queue listed")
+
+
 def at_the_start(binaries: pathlib.Path, work: pathlib.Path) -> None:
     file = work / "start.json"
     file.write_text("")
@@ -254,6 +278,8 @@ def main() -> None:
             saved_files(first)
             repeated_requests(first)
             grants_apply(first)
+            a_new_password_is_applied(first)
+            the_default_exchange_is_passed_over(first)
         at_the_start(binaries, work)
 
 

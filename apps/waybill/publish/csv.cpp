@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <array>
+#include <clocale>
+#include <cwctype>
 
 namespace waybill::cli {
 
@@ -32,6 +34,19 @@ std::string_view without_blanks(std::string_view text, const std::string& separa
   while (take_one())
     continue;
   return text;
+}
+
+/// In lower case, to compare names. Without a UTF-8 locale only ASCII letters change.
+std::u32string folded(std::string_view name) {
+  static const auto utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  std::u32string lower;
+  while (!name.empty()) {
+    const auto length = std::max<std::size_t>(utf8_length(name), 1);
+    const auto code = code_point(name.substr(0, length));
+    lower += static_cast<char32_t>(utf8 ? ::towlower_l(code, utf8) : std::towlower(code));
+    name.remove_prefix(length);
+  }
+  return lower;
 }
 
 } // namespace
@@ -93,30 +108,27 @@ result<bool> csv_record::add(std::string_view line) {
 }
 
 result<char> guess_separator(std::string_view record, std::string_view column) {
-  struct choice {
-    char separator;
-    std::size_t fields;
-    bool has_column;
-  };
-  std::vector<choice> choices;
+  std::string possible, revealing;
   for (const char each : usual_separators) {
     csv_record read{std::string{each}};
-    const auto whole = read.add(record);
-    if (whole && *whole && read.fields().size() > 1)
-      choices.push_back({each, read.fields().size(),
-                         std::ranges::find(read.fields(), column) != read.fields().end()});
+    if (const auto whole = read.add(record); !whole || !*whole || read.fields().size() < 2)
+      continue;
+    possible += each;
+    if (!column.empty() && std::ranges::any_of(read.fields(), [column](const std::string& field) {
+          return is_same_column(field, column);
+        }))
+      revealing += each;
   }
-  if (!column.empty() && std::ranges::any_of(choices, &choice::has_column))
-    std::erase_if(choices, [](const auto& each) { return !each.has_column; });
-  if (choices.empty())
-    return ',';
-  std::ranges::stable_sort(choices, std::ranges::greater{}, &choice::fields);
-  if (choices.size() > 1 && choices[0].fields == choices[1].fields)
-    return failure{ec::bad_argument, "fields may be separated by " +
-                                         separator_text(choices[0].separator) + " or by " +
-                                         separator_text(choices[1].separator) +
+  const auto& choices = revealing.empty() ? possible : revealing;
+  if (choices.size() > 1)
+    return failure{ec::bad_argument, "fields may be separated by " + separator_text(choices[0]) +
+                                         " or by " + separator_text(choices[1]) +
                                          ": choose one with --separator"};
-  return choices[0].separator;
+  return choices.empty() ? ',' : choices.front();
+}
+
+bool is_same_column(std::string_view one, std::string_view other) {
+  return folded(one) == folded(other);
 }
 
 std::string separator_text(char separator) {

@@ -44,11 +44,13 @@ private:
   bool is_quoted_ = false;
 };
 
-/// The separator that makes the most fields of a file's first record. If a column is looked for,
-/// the separator must reveal that column. A record of one field gives a comma.
+/// The only usual separator that splits a file's first record, or the only one that reveals the
+/// column that is looked for. A record of one field gives a comma.
 /// @param record whole, with its line breaks
-/// @errors `bad_argument`: two separators would do equally well
+/// @errors `bad_argument`: two separators are possible
 [[nodiscard]] result<char> guess_separator(std::string_view record, std::string_view column);
+/// Whether the names differ only in case.
+[[nodiscard]] bool is_same_column(std::string_view one, std::string_view other);
 
 /// For people: `;` in such quotes, or `a tab`.
 [[nodiscard]] std::string separator_text(char separator);

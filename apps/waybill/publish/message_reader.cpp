@@ -4,8 +4,6 @@
 #include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
-#include <clocale>
-#include <cwctype>
 #include <utility>
 
 namespace waybill::cli {
@@ -27,19 +25,6 @@ bool tells_separator(std::string_view line) {
   return line.size() == 5 && (line.starts_with("sep=") || line.starts_with("SEP="));
 }
 
-/// In lower case, to compare names. Without a UTF-8 locale only ASCII letters change.
-std::u32string folded(std::string_view name) {
-  static const auto utf8 = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
-  std::u32string lower;
-  while (!name.empty()) {
-    const auto length = std::max<std::size_t>(utf8_length(name), 1);
-    const auto code = code_point(name.substr(0, length));
-    lower += static_cast<char32_t>(utf8 ? ::towlower_l(code, utf8) : std::towlower(code));
-    name.remove_prefix(length);
-  }
-  return lower;
-}
-
 std::string names_of(std::span<const std::string> fields) {
   constexpr std::size_t shown = 20;
   std::string names;
@@ -51,7 +36,7 @@ std::string names_of(std::span<const std::string> fields) {
 } // namespace
 
 std::string message_reader::item::as_it_stood() const {
-  return (had_mark ? std::string{byte_order_mark} : "") + bytes + (had_return ? "\r" : "");
+  return (had_mark ? std::string{byte_order_mark} : "") + bytes + std::string(returns, '\r');
 }
 
 message_reader::message_reader(options o) : options_{std::move(o)}, reader_{lines_of(options_)} {
@@ -77,10 +62,8 @@ message_reader::item message_reader::next_line(std::chrono::milliseconds patienc
   ++lines_;
   if (options_.form == input_form::as_it_is)
     return line;
-  if (line.bytes.ends_with('\r')) {
-    line.had_return = true;
+  for (; line.bytes.ends_with('\r'); ++line.returns) // Python's csv module on Windows writes two
     line.bytes.pop_back();
-  }
   if (line.bytes.starts_with(byte_order_mark)) { // also in the middle, where files were joined
     line.had_mark = true;
     line.bytes.erase(0, byte_order_mark.size());
@@ -124,7 +107,7 @@ std::optional<message_reader::item> message_reader::take_record_line(item line) 
   text_ += line.bytes;
   if (*whole)
     return has_begun_ ? finish_record(line.newline) : begin_records(line.newline);
-  text_ += line.had_return ? "\r\n" : "\n";
+  text_.append(line.returns, '\r') += '\n';
   if (text_.size() > record_bytes_max)
     return failed("the record of line " + grouped(record_begins_) + " is " + too_long +
                   ", or its quote is never closed");
@@ -142,8 +125,9 @@ message_reader::item message_reader::half_a_record(const std::string& last_line)
 std::optional<message_reader::item> message_reader::begin_records(bool newline) {
   if (std::ranges::all_of(record_.fields(), &std::string::empty))
     return finish_record(newline);
+  const bool is_given = options_.separator.has_value();
   const auto* const name = options_.key ? std::get_if<std::string>(&*options_.key) : nullptr;
-  if (!options_.separator) {
+  if (!is_given) {
     const auto guessed = guess_separator(text_, name ? *name : std::string{});
     if (!guessed)
       return failed(guessed.error().detail);
@@ -156,6 +140,7 @@ std::optional<message_reader::item> message_reader::begin_records(bool newline) 
   if (const auto chosen = choose_columns(); !chosen)
     return failed(chosen.error().detail);
   has_begun_ = true;
+  is_separator_assumed_ = !is_given && !name && options_.key && record_.fields().size() == 1;
   if (!name && !options_.has_header_line)
     return finish_record(newline);
   header_ = text_ + "\n";
@@ -167,13 +152,17 @@ result<void> message_reader::choose_columns() {
     return {};
   if (const auto* const number = std::get_if<std::uint32_t>(&*options_.key)) {
     key_at_ = *number - 1;
+    if (options_.has_header_line && key_at_ >= record_.fields().size())
+      return failure{ec::bad_argument,
+                     "the first line has no column " + std::to_string(*number) +
+                         ", so it may be a title: remove what is above the header"};
     return {};
   }
   const auto& name = std::get<std::string>(*options_.key);
   const auto fields = record_.fields();
   const bool has_exact = std::ranges::find(fields, name) != fields.end();
   const auto is_meant = [&](const std::string& field) {
-    return has_exact ? field == name : folded(field) == folded(name);
+    return has_exact ? field == name : is_same_column(field, name);
   };
   const auto at = std::ranges::find_if(fields, is_meant);
   if (at == fields.end())
@@ -192,6 +181,10 @@ std::optional<message_reader::item> message_reader::finish_record(bool newline) 
     ++empty_records_;
     return std::nullopt;
   }
+  if (is_separator_assumed_)
+    if (const auto shown = guess_separator(text_, {}); !shown || *shown != options_.separator)
+      return failed("the first record has one field, but that of line " + grouped(record_begins_) +
+                    " may have several: name the separator with --separator");
   item made{kind::line, std::exchange(text_, {}), newline};
   if (options_.key)
     made.key = key_at_ < fields.size() ? fields[key_at_] : std::string{};
@@ -218,12 +211,13 @@ std::string message_reader::told(const item& first_that_differs) const {
   }
   if (is_utf16)
     return "The input is UTF-16 and is sent as UTF-8; --raw sends its bytes as they are.";
-  if (!first_that_differs.had_mark && !first_that_differs.had_return)
+  const bool had_return = first_that_differs.returns > 0;
+  if (!first_that_differs.had_mark && !had_return)
     return {};
   return std::string{"The input has "} + (first_that_differs.had_mark ? "a byte-order mark" : "") +
-         (first_that_differs.had_mark && first_that_differs.had_return ? " and " : "") +
-         (first_that_differs.had_return ? "Windows line endings (CR LF)" : "") +
-         (first_that_differs.had_return ? ", which are" : ", which is") +
+         (first_that_differs.had_mark && had_return ? " and " : "") +
+         (had_return ? "Windows line endings (CR LF)" : "") +
+         (had_return ? ", which are" : ", which is") +
          " removed from the messages; --raw sends lines unchanged.";
 }
 

@@ -39,7 +39,8 @@ public:
     std::string bytes;                ///< the message; `failed`: why, as a sentence without its end
     bool newline = false;             ///< the message ended with a newline
     std::optional<std::string> key{}; ///< of a record, where one is looked for; may be empty
-    bool had_mark = false, had_return = false; ///< taken off the line
+    bool had_mark = false;            ///< taken off the line
+    std::size_t returns = 0;          ///< carriage returns, taken off its end
     /// The line as it stood. @pre the item is no record
     [[nodiscard]] std::string as_it_stood() const;
   };
@@ -69,7 +70,8 @@ private:
   options options_;
   line_reader reader_;
   csv_record record_{std::string{usual_separators}};
-  bool has_begun_ = false; ///< the separator and the key's column are known
+  bool has_begun_ = false;            ///< the separator and the key's column are known
+  bool is_separator_assumed_ = false; ///< the first record has none, as a title has
   std::size_t key_at_ = 0;
   std::string text_;                ///< of the record so far
   std::uint64_t lines_ = 0;         ///< lines read

@@ -266,7 +266,7 @@ private:
   }
 
   void take(message_reader::item item) {
-    const bool differs = item.had_mark || item.had_return ||
+    const bool differs = item.had_mark || item.returns > 0 ||
                          reader_.encoding() != text_encoding::as_it_is || is_csv();
     if (differs && !std::exchange(was_told_, true) && !begin_differing(item))
       return;

@@ -35,10 +35,11 @@ Lines in which the field is missing or empty are sent without a key, and counted
 
 --csv reads records as spreadsheets write them: a quoted field may contain separators, doubled
 quotes and line breaks. The body is the unchanged record; empty records are skipped. The separator
-(comma, semicolon, tab or |) is detected from the first record. --key-field also accepts a column
-name, in upper or lower case; the first record is then the header and is not sent. With a column
-number it is sent, unless you give --header-line. An invalid record is reported with its line
-number. In that case nothing is sent from a file, and only the preceding records from a pipe.
+is the one of comma, semicolon, tab and | that the first record has; if it has several, give
+--separator. --key-field also accepts a column name, in upper or lower case; the first record is
+then the header and is not sent. With a column number it is sent, unless you give --header-line. An
+invalid record is reported with its line number. In that case nothing is sent from a file, and only
+the preceding records from a pipe.
 
 --deliver-at and --expires accept a time (local, unless it ends in Z or a UTC offset) or a duration.
 A duration starts when the node receives the message, by the node's clock. A message that expires

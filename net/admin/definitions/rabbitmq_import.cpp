@@ -20,6 +20,12 @@ std::string label_in(const json& object, const char* field) {
   return found != object.end() && found->is_string() ? found->get<std::string>() : std::string{};
 }
 
+/// The management API lists the default exchange and its bindings, which every queue has anyway.
+bool names_default_exchange(const json& object, const char* field) {
+  const auto found = object.find(field);
+  return found != object.end() && found->is_string() && label_in(object, field).empty();
+}
+
 std::string scoped_label(const json& object, const char* field) {
   return name_in(label_in(object, "vhost"), label_in(object, field));
 }
@@ -154,6 +160,8 @@ private:
   }
 
   amqp::verdict take_exchange(const json& object) {
+    if (names_default_exchange(object, "name"))
+      return std::nullopt;
     auto exchange = rabbitmq_exchange(object);
     if (is_predeclared(exchange.name))
       return std::nullopt;
@@ -195,6 +203,8 @@ private:
   }
 
   amqp::verdict take_binding(const json& object) {
+    if (names_default_exchange(object, "source"))
+      return std::nullopt;
     auto binding = rabbitmq_binding(object);
     if (is_missing("exchange", binding.vhost, binding.source))
       return because("its source is not taken");

@@ -63,9 +63,11 @@ TEST_CASE("what stands behind a closing quote is a mistake with its place", "[cs
         std::string::npos);
 }
 
-TEST_CASE("the separator is what makes most fields, or shows the column", "[csv]") {
+TEST_CASE("the separator is the only one that splits the record, or shows the column", "[csv]") {
   CHECK(guess("id,customer,note") == ",");
-  CHECK(guess("id;price, net;shop") == ";");
+  CHECK(guess("id;price, net;shop").find("--separator") != std::string::npos);
+  CHECK(guess("17;boxes, lamps, crates").find("--separator") != std::string::npos);
+  CHECK(guess("id;price, net;Shop", "shop") == ";");
   CHECK(guess("id\tcustomer") == "\t");
   CHECK(guess("a|b|c") == "|");
   CHECK(guess(R"("a;b;c;d",e)") == ",");

@@ -150,6 +150,22 @@ TEST_CASE("what is no record ends the reading, with its line", "[message_reader]
         std::string::npos);
 }
 
+TEST_CASE("a record that ends in two carriage returns has neither in its key", "[message_reader]") {
+  const auto all = read("17,north\r\r\n18,\"so\r\r\nuth\"\r\r\n", csv(2u));
+  CHECK(all.keys() == texts{"north", "so\nuth"});
+  CHECK(all.bodies() == texts{"17,north", "18,\"so\r\r\nuth\""});
+  CHECK(read("one\r\r\n").items.front().as_it_stood() == "one\r\r");
+}
+
+TEST_CASE("a title does not decide the separator", "[message_reader]") {
+  CHECK(failure_of("Orders\n17;boxes\n", csv(1u)).find("line 2 may have several") !=
+        std::string::npos);
+  CHECK(read("Orders\n17,boxes\n18\n", csv(1u)).keys() == texts{"Orders", "17", "18"});
+  auto with_header = csv(2u);
+  with_header.has_header_line = true;
+  CHECK(failure_of("Orders\nid,shop\n", with_header).find("may be a title") != std::string::npos);
+}
+
 TEST_CASE("half a record of a growing file waits", "[message_reader]") {
   auto growing = csv("a");
   growing.is_growing = true;

@@ -77,6 +77,16 @@ TEST_CASE("a line that somebody wrote by hand needs a body alone") {
   CHECK(m->headers == headers{{"a", "1"}});
 }
 
+TEST_CASE("a field that is null is absent, but a null body is ambiguous") {
+  const auto m = parse_message(
+      R"({"key":null,"headers":null,"deliver_at":null,"body":null,"body_base64":"YQ=="})",
+      import_as::it_was);
+  REQUIRE(m);
+  CHECK(m->body == "a");
+  CHECK_FALSE(m->has_times());
+  CHECK_THAT(what_is_wrong_with(R"({"body":null})"), Catch::Contains("tombstone"));
+}
+
 TEST_CASE("what is wrong with a line is said") {
   using Catch::Contains;
   CHECK_THAT(what_is_wrong_with("hello"), Contains("not valid JSON"));
@@ -104,6 +114,10 @@ TEST_CASE("a message is shown in two lines, and writes nothing else to a termina
         "  two\\x1b[2J boxe…\n");
   m = {};
   CHECK(short_text("orders", m, 12) == "orders/0/0  -\n  (empty)\n");
+  m.key = "k";
+  m.headers = {{"waybill-tombstone", ""}};
+  CHECK_THAT(short_text("orders", m, 12), Catch::EndsWith("(tombstone)\n"));
+  CHECK_THAT(whole_text("orders", m, {}), Catch::Contains("none: a tombstone"));
 }
 
 TEST_CASE("one message is shown whole, with how groups stand to it") {

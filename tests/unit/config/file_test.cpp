@@ -113,6 +113,14 @@ TEST_CASE("what stands behind # is a comment, unless the key would take it", "[c
       refusal_of_text("[net]\nlisten = # none\n").starts_with("f.ini:2: net.listen has no value"));
 }
 
+TEST_CASE("a semicolon within a text is not taken for a comment", "[config]") {
+  for (const std::string list : {"a:2181;b:2181", "a:2181; b:2181"})
+    CHECK(refusal_of_text("[coordinator]\nservers = " + list)
+              .starts_with("f.ini:2: coordinator.servers = '" + list + "' is ambiguous"));
+  CHECK(parse_config_text("[node]\nid = one;\n[delivery]\nlease = 90s;long\n", "f.ini"));
+  CHECK(parse_server_list("a:2181, b:2181") == std::vector<std::string>{"a:2181", "b:2181"});
+}
+
 TEST_CASE("a file that was saved as something else is refused by name", "[config]") {
   for (const auto text : {std::string_view{"\xff\xfe[\0n\0e\0t\0]\0\n\0", 14},
                           std::string_view{"\xfe\xff\0[\0n\0e\0t\0]\0\n", 14},

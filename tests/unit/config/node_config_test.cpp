@@ -216,10 +216,10 @@ TEST_CASE("a value of the wrong type is refused for every key but the texts", "[
     const std::string flag = "--" + name + "=lots";
     CHECK(refusal({flag}) == "the flag " + flag + ": " + name +
                                  " = lots has the wrong type: expected " + key.allowed + ".");
-    const config_file file{lines(key, "\"1\"")};
+    const config_file file{lines(key, "\"lots\"")};
     CHECK(refusal({file.flag()}) == file.line(2) + ": " + name +
-                                        " = \"1\" has the wrong type: expected " + key.allowed +
-                                        ", without quotes.");
+                                        " = \"lots\" has the wrong type: expected " + key.allowed +
+                                        ".");
   }
 }
 

@@ -65,8 +65,8 @@ TEST_CASE("a count is written in decimal or hexadecimal, bytes with their unit t
     INFO(text);
     CHECK(wrong_type(problem("net.message-bytes-max", text)));
   }
-  CHECK(wrong_type(problem("net.message-bytes-max", "65536", true))); // a text, being in quotes
-  CHECK(wrong_type(problem("net.connections-max", "64KiB")));         // no bytes
+  CHECK(problem("net.message-bytes-max", "65536", true).empty());
+  CHECK(wrong_type(problem("net.connections-max", "64KiB"))); // no bytes
   for (const auto* text : {"0", "-65536", "18446744073709551615", "18446744073709551616",
                            "99999999999999999999999", "18014398509481984KiB", "16777216TiB"}) {
     INFO(text);
@@ -94,7 +94,7 @@ TEST_CASE("a span of time has a unit", "[config]") {
   }
   CHECK(problem("delivery.lease", "30")
             .starts_with("needs a unit, as in 30s or 30ms: expected a duration"));
-  CHECK(problem("delivery.lease", "30s", true).ends_with(", without quotes"));
+  CHECK(problem("delivery.lease", "30s", true).empty());
   for (const auto* text : {"0s", "-30s", "99ms", "721h", "100000001ns", "9999999999999h",
                            "99999999999999999999999s"}) {
     INFO(text);
@@ -128,7 +128,7 @@ TEST_CASE("a switch is true or false, and nothing else", "[config]") {
   CHECK_FALSE(read_as<bool>("node.allow-single", "FALSE"));
   for (const auto* text : {"", "yes", "1", "0", "Truer", "on"})
     CHECK(problem("node.allow-single", text) == "has the wrong type: expected true or false");
-  CHECK(wrong_type(problem("node.allow-single", "true", true)));
+  CHECK(problem("node.allow-single", "true", true).empty());
 }
 
 TEST_CASE("load balancers are listed by address or network", "[config]") {
