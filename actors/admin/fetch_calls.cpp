@@ -185,16 +185,17 @@ void fetch_calls::fetch(const model::fetch_records_request& request, const fetch
                    std::make_shared<memory_reservation>(*memory_)});
   active_->answer.resize(request.parts.size());
   // The partition goes first that has waited longest, whether or not the client rotates its list.
-  const auto before = std::exchange(served_, {});
+  const auto before = std::exchange(history_, {});
   for (const auto& each : request.parts) {
     const auto key = hash_of(each.topic).low + each.partition;
     const auto found = before.find(key);
-    served_[key] = found == before.end() ? 0 : found->second;
+    history_[key] = found == before.end() ? partition_history{} : found->second;
     active_->queue.push_back(static_cast<std::uint32_t>(active_->parts.size()));
     active_->parts.push_back({each.from, key});
   }
-  std::ranges::stable_sort(
-      active_->queue, {}, [this](std::uint32_t part) { return served_[active_->parts[part].key]; });
+  std::ranges::stable_sort(active_->queue, {}, [this](std::uint32_t part) {
+    return history_[active_->parts[part].key].served;
+  });
   proceed();
 }
 
@@ -327,7 +328,8 @@ void fetch_calls::take(std::uint32_t part, const topic_view& topic, const fetch_
   auto& state = fetch.parts[part];
   auto& answer = fetch.answer[part];
   answer.log_start = static_cast<std::int64_t>(found.log_start.value);
-  answer.high_watermark = static_cast<std::int64_t>(found.high_watermark.value);
+  answer.high_watermark = static_cast<std::int64_t>(found.end_with_parts.value);
+  answer.last_stable = static_cast<std::int64_t>(found.high_watermark.value);
   answer.is_out_of_range = found.is_out_of_range && answer.records == 0;
   const auto from = std::exchange(state.next, found.next);
   const auto codec = codec_of(topic);
@@ -361,7 +363,7 @@ void fetch_calls::take(std::uint32_t part, const topic_view& topic, const fetch_
     }
   }
   if (!report.offsets.empty()) {
-    served_[state.key] = ++answers_;
+    history_[state.key].served = ++answers_;
     report.client = traced_client(fetch.request.client);
     caf::anon_send(topic.partitions[fetch.request.parts[part].partition].leader, atom::fetch_v,
                    std::move(report));
@@ -372,6 +374,23 @@ void fetch_calls::take(std::uint32_t part, const topic_view& topic, const fetch_
            (answer.records == 0 || fetch.bytes < fetch.request.bytes_min) &&
            now() < fetch.deadline + gap_search_max)
     enqueue(part);
+  else // a client that ignores empty batches must not spin
+    fetch.is_due |= has_only_gap(part) && history_[state.key].gap != fetch.request.parts[part].from;
+}
+
+bool fetch_calls::has_only_gap(std::size_t part) const {
+  const auto& answer = active_->answer[part];
+  return answer.records == 0 && active_->request.parts[part].from < active_->parts[part].next &&
+         answer.why.code == ec::none && !answer.is_out_of_range &&
+         active_->request.accepts_empty_batches;
+}
+
+void fetch_calls::cover_gap(std::size_t part) {
+  const auto& state = active_->parts[part];
+  const auto from = active_->request.parts[part].from;
+  history_[state.key].gap = from;
+  active_->answer[part].batches.push_back(kafka::encode_gap(
+      {from, state.next}, {state.leader_epoch, active_->request.accepts_control_batches}));
 }
 
 /// Records that the part has already are still good. The next fetch meets the failure again.
@@ -383,18 +402,12 @@ void fetch_calls::fail(std::uint32_t part, const failure& why) {
 }
 
 void fetch_calls::finish() {
-  const auto fetch = std::move(active_);
-  for (std::size_t part = 0; part < fetch->parts.size(); ++part) {
-    auto& answer = fetch->answer[part];
-    const offset_range passed{fetch->request.parts[part].from, fetch->parts[part].next};
-    if (answer.records == 0 && passed.first < passed.end && answer.why.code == ec::none &&
-        !answer.is_out_of_range && fetch->request.accepts_empty_batches)
-      answer.batches.push_back(
-          fetch->request.accepts_control_batches
-              ? kafka::encode_marker(passed.end, fetch->parts[part].leader_epoch)
-              : kafka::encode_gap(passed));
-    answer.memory = fetch->memory;
+  for (std::size_t part = 0; part < active_->parts.size(); ++part) {
+    if (has_only_gap(part))
+      cover_gap(part);
+    active_->answer[part].memory = active_->memory;
   }
+  const auto fetch = std::move(active_);
   std::uint64_t bytes = 0;
   for (const auto& part : fetch->answer)
     for (const auto& each : part.batches)

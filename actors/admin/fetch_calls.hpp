@@ -24,11 +24,15 @@ public:
 private:
   struct part_state {
     message_offset next{};
-    std::uint64_t key = 0; ///< in `served_`
+    std::uint64_t key = 0; ///< in `history_`
     std::uint64_t bytes = 0;
     std::int32_t leader_epoch = -1; ///< of the last entry that was read
     bool is_queued = true;
     std::shared_ptr<const std::function<void()>> wake{};
+  };
+  struct partition_history {
+    std::uint64_t served = 0;            ///< `answers_` when it last had records
+    std::optional<message_offset> gap{}; ///< where the last empty batch began
   };
   struct active_fetch {
     fetch_reply reply;
@@ -42,7 +46,7 @@ private:
     std::uint64_t bytes = 0;
     std::uint64_t read_bytes = UINT64_MAX; ///< if memory is short: what the last read may add
     bool is_asking = false;
-    bool is_due = false; ///< a part has failed or is full, so waiting is of no use
+    bool is_due = false; ///< a part has failed, is full or has a gap: waiting is of no use
   };
 
   void proceed();
@@ -53,6 +57,9 @@ private:
   [[nodiscard]] std::uint64_t reserve_read(std::uint32_t part);
   void take(std::uint32_t part, const topic_view& topic, const fetch_result& found);
   void fail(std::uint32_t part, const failure& why);
+  /// Whether the part's position can advance although it has no record.
+  [[nodiscard]] bool has_only_gap(std::size_t part) const;
+  void cover_gap(std::size_t part);
   void finish();
   [[nodiscard]] milliseconds now() const { return now_of(*session_.self).steady; }
 
@@ -62,8 +69,7 @@ private:
   milliseconds topics_expire_{};
   std::optional<milliseconds> next_tick_;
   std::uint64_t answers_ = 0;
-  /// For each partition of the last fetch, by a hash: `answers_` when it last had records.
-  std::map<std::uint64_t, std::uint64_t> served_;
+  std::map<std::uint64_t, partition_history> history_; ///< of the last fetch's, by a hash
   std::optional<memory_account> memory_;
 };
 

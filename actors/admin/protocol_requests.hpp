@@ -134,7 +134,7 @@ struct fetch_records_request {
   std::string client{};              ///< for traces
   bool accepts_empty_batches = true; ///< which cover a gap at the end
   bool accepts_zstd = true;
-  bool accepts_control_batches = false; ///< which cover that gap instead
+  bool accepts_control_batches = false; ///< empty ones, which cover that gap instead
 };
 
 } // namespace waybill::model

@@ -286,7 +286,7 @@ frontend::task<> connection::run_handler(slot& into, shared_bytes body) {
   const request asked{client(),        static_cast<std::int16_t>(header.key),
                       header.format,   header.client_id,
                       std::move(body), dialled_host_,
-                      identity_};
+                      identity_,       names_software_};
   response_body answer;
   exchange call{gateway_, asked, fetched_topics_, answer};
   const bool is_well_formed = co_await handle_request(call);

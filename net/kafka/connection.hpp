@@ -84,6 +84,7 @@ private:
   login_stage stage_ = login_stage::none;
   std::optional<scram_mechanism> scram_; ///< none: PLAIN
   std::string client_name_, dialled_host_;
+  bool names_software_ = false; ///< as in `request`
   names_by_id fetched_topics_;
 
   std::array<char, 4u << 10> input_{};

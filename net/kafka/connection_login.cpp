@@ -29,6 +29,7 @@ void connection::handle_opening(slot& request, std::string_view body) {
     const auto answer = answer_api_versions(request.header, body);
     if (!answer)
       return reject(request, "is malformed");
+    names_software_ = request.header.format.version >= 3;
     // Clients open connections ahead of their use, and report it as an error when one is closed.
     if (!login_timer_)
       login_timer_ = on().start_timer(on().node().bounds().net.login_timeout / 2, [this] {

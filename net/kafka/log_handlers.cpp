@@ -33,6 +33,8 @@ frontend::task<> name_fetched_topics(exchange& call, log_topics& topics) {
 }
 
 model::fetch_records_request fetch_call_of(const fetch_message& message, const request& asked) {
+  // librdkafka needs an empty batch to be a control batch, and aiokafka fails on such a one.
+  const bool takes_control = asked.format.version >= 11 && asked.names_software;
   model::fetch_records_request fetch{.bytes_min = static_cast<std::uint64_t>(message.bytes_min),
                                      .bytes_max = static_cast<std::uint64_t>(message.bytes_max),
                                      .wait = message.refusal == error::none ? message.wait
@@ -40,7 +42,7 @@ model::fetch_records_request fetch_call_of(const fetch_message& message, const r
                                      .client = asked.client_id,
                                      .accepts_empty_batches = asked.format.version > 4,
                                      .accepts_zstd = asked.format.version >= 10,
-                                     .accepts_control_batches = asked.format.version >= 11};
+                                     .accepts_control_batches = takes_control};
   for (const auto& topic : message.topics)
     for (const auto& each : topic.partitions) {
       if (each.outcome.is_ok())
@@ -63,6 +65,7 @@ void take_fetched(exchange& call, fetched_partition fetched, log_partition& into
   if (into.outcome.code == error::unknown_server_error)
     call.client.node().log_refusal(call.client.address(), fetched.why.detail);
   into.offset = fetched.high_watermark;
+  into.last_stable = fetched.last_stable;
   into.log_start = fetched.log_start;
   into.batches = std::move(fetched.batches);
   if (fetched.memory)

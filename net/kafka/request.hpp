@@ -17,6 +17,7 @@ struct request {
   shared_bytes body{};        ///< after the header
   std::string dialled_host{}; ///< for a broker without a host
   client_connection connection{};
+  bool names_software = false; ///< the client has done so in ApiVersions, as of version 3
 };
 
 /// The body of the response, after its header; none: the request is malformed. Empty: its

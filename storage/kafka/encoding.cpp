@@ -140,30 +140,14 @@ result<encoded_batch> encode_records(const shared_bytes& batch, const encoding_o
   return detail::read_flat<encoded_batch>(plain->view(), ec::damaged, "the batch", read);
 }
 
-shared_bytes encode_gap(offset_range gap) {
+shared_bytes encode_gap(offset_range gap, const gap_options& options) {
   const auto offsets = std::min<std::uint64_t>(gap.end.value - gap.first.value,
                                                std::numeric_limits<std::int32_t>::max());
   std::string bytes(batch_header::bytes, '\0');
   write_batch_header({.first_offset = gap.first.value,
-                      .last_offset_delta = static_cast<std::uint32_t>(offsets - 1)},
-                     bytes);
-  return shared_bytes{std::move(bytes)};
-}
-
-shared_bytes encode_marker(message_offset next, std::int32_t leader_epoch) {
-  constexpr std::string_view commit_key{"\0\0\0\1", 4}, value{"\0\0\0\0\0\0", 6};
-  std::string record(3, '\0'); // attributes, and the deltas of time and offset
-  put_field(record, commit_key);
-  put_field(record, value);
-  record += '\0'; // no headers
-  std::string bytes(batch_header::bytes, '\0');
-  put_field(bytes, record);
-  write_batch_header({.first_offset = next.value - 1,
-                      .producer_id = 0,
-                      .producer_epoch = 0,
-                      .records = 1,
-                      .leader_epoch = leader_epoch,
-                      .is_control = true},
+                      .last_offset_delta = static_cast<std::uint32_t>(offsets - 1),
+                      .leader_epoch = options.leader_epoch,
+                      .is_control = options.is_control},
                      bytes);
   return shared_bytes{std::move(bytes)};
 }

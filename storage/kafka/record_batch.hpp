@@ -71,10 +71,14 @@ struct encoded_batch {
 [[nodiscard]] result<encoded_batch> encode_records(const shared_bytes& batch,
                                                    const encoding_options& options);
 
-/// A batch without records that moves a consumer past these offsets, or past 2^31 - 1 of them.
-[[nodiscard]] shared_bytes encode_gap(offset_range gap);
-/// A control batch that moves a consumer to `next`. librdkafka takes an empty batch for a record
-/// that did not fit, but older clients hand a control record to their application.
-[[nodiscard]] shared_bytes encode_marker(message_offset next, std::int32_t leader_epoch);
+struct gap_options {
+  std::int32_t leader_epoch = -1;
+  /// librdkafka takes any other empty batch for a record that did not fit.
+  bool is_control = false;
+};
+/// A batch without records that moves a consumer's fetches past these offsets, or past 2^31 - 1 of
+/// them. It has no commit marker either: when librdkafka closes, it stores the offset of a marker
+/// although it drops the prefetched records before it (librdkafka's bug 3400).
+[[nodiscard]] shared_bytes encode_gap(offset_range gap, const gap_options& options = {});
 
 } // namespace waybill::kafka

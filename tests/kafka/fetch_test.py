@@ -15,6 +15,7 @@ from support.checks import TIMEOUT, must, until  # noqa: E402
 from support.kafka_brokers import (consumer, create_topic, kafka_node, next_event, produce, read_partition,  # noqa: E402
                                    run_cases, take, values_of, watermarks)
 from support.programs import Node, parse_bin  # noqa: E402
+from wire_client import FETCH, WireClient, batch_headers, one_partition, values_in  # noqa: E402
 
 
 def publish(node: Node, topic: str, body: str, *flags: str) -> str:
@@ -100,6 +101,36 @@ def kafka_python_reads_across_gaps(node: Node) -> None:
             must("the record after the gap follows", (record.offset, record.value) == (offset, b"x" * 5000), record)
 
 
+def a_closing_consumer_skips_nothing_before_a_gap(node: Node) -> None:
+    produce(node.kafka, "backlog", "abc")
+    with contextlib.closing(consumer(node.kafka, "billing", {"enable.auto.commit": True})) as member:
+        member.subscribe(["backlog"])
+        take(member, 1)
+        node.waybill.call("transaction", "rollback", lines=[publish(node, "backlog", "no", "--prepare", "shop/backlog")])
+        until("the consumer has prefetched the gap",
+              lambda: member.get_watermark_offsets(TopicPartition("backlog", 0), cached=True)[1] == 4)
+    with WireClient(node.kafka) as client:
+        found = client.position("billing", "backlog").offset
+    must("it has committed only the record that it got", found == 1, found)
+
+
+def a_gap_is_answered_at_once_without_a_marker(node: Node) -> None:
+    produce(node.kafka, "hollow", "a")
+    for number in range(2):
+        node.waybill.call("transaction", "rollback", lines=[publish(node, "hollow", "no", "--prepare", f"shop/hollow-{number}")])
+    for version in 5, 11, 12:
+        with WireClient(node.kafka) as client:
+            def fetch(wait: int) -> tuple[bytes, float]:
+                began = time.monotonic()
+                found = client.call(FETCH, version, wait=wait, topics=one_partition("hollow", offset=1))
+                return found.topics[0].partitions[0].records, time.monotonic() - began
+            records, seconds = fetch(30_000)
+            must("the fetch does not wait", seconds < 15, seconds)
+            must("an empty batch covers the gap", not values_in(records) and
+                 [(each.offsets, each.is_control) for each in batch_headers(records)] == [(range(1, 3), False)], records)
+            must("a client that ignores it does not spin", fetch(200)[1] >= 0.19)
+
+
 def an_offset_beyond_the_end_is_out_of_range(node: Node) -> None:
     produce(node.kafka, "short", "ab")
     must("the end itself is in range", read_partition(node.kafka, "short", offset=2) == [])
@@ -130,4 +161,5 @@ if __name__ == "__main__":
         run_cases(started, a_delayed_message_holds_up_later_ones, an_expired_message_is_left_out_and_is_a_dead_letter,
                   a_redrive_is_left_out_and_a_transfer_is_not, only_committed_transactional_messages_are_read,
                   kafka_python_reads_across_gaps, an_offset_beyond_the_end_is_out_of_range, byte_limits_cut_between_records,
-                  a_commit_wakes_a_waiting_fetch)
+                  a_commit_wakes_a_waiting_fetch, a_closing_consumer_skips_nothing_before_a_gap,
+                  a_gap_is_answered_at_once_without_a_marker)

@@ -31,12 +31,16 @@ message_offset fetch_handler::high_watermark() {
   return std::min(due_end_, decided_end());
 }
 
-message_offset fetch_handler::high_watermark_from(message_offset from) {
-  const auto common = high_watermark();
+message_offset fetch_handler::due_end_from(message_offset from) const {
   if (from <= due_end_)
-    return common;
+    return due_end_;
   const auto delayed = first_delayed(context_.groups(), from, context_.lead().stamp());
-  return delayed ? std::min(delayed->first, decided_end()) : decided_end();
+  return delayed ? delayed->first : context_.lead().state().next_offset();
+}
+
+message_offset fetch_handler::end_with_parts(message_offset due_end) const {
+  const auto& singles = context_.groups().transactions().undecided();
+  return singles.empty() ? due_end : std::min(due_end, singles.begin()->first);
 }
 
 // ---- Fetching -----------------------------------------------------------------------------------
@@ -49,12 +53,14 @@ fetch_result fetch_handler::bounds_for(const fetch_request& request) {
   if (waiting_.size() == waiting_.capacity())
     std::erase_if(waiting_, [](const auto& each) { return each.expired(); });
   waiting_.push_back(request.wake);
+  const auto due_end = request.ignores_times ? state.next_offset() : due_end_from(request.from);
   return {.log_start = log_start_of(state.groups()),
-          .high_watermark = request.ignores_times ? ends.second : high_watermark_from(request.from),
+          .high_watermark = std::min(due_end, ends.second),
           .is_out_of_range =
               request.from < state.dropped_below() || request.from > state.next_offset(),
           .next = request.from,
-          .now = context_.lead().stamp()};
+          .now = context_.lead().stamp(),
+          .end_with_parts = end_with_parts(due_end)};
 }
 
 void fetch_handler::fetch(const fetch_request& request, const entry_source& read,
@@ -158,7 +164,8 @@ result<fetch_result> fetch_handler::with_entries(fetch_result found, const entri
   // A group's members pass over what it has settled without them, such as its dead letters. After
   // an error they might reset to the end, past unread messages.
   if (gone.front().first == from && from < found.log_start && !has_reader_at(groups, from))
-    return fetch_result{found.log_start, found.high_watermark, true, {}, {}, from};
+    return fetch_result{found.log_start, found.high_watermark, true, {}, {}, from,
+                        found.now,       found.end_with_parts};
   return found;
 }
 
@@ -227,11 +234,8 @@ void fetch_handler::find(const offset_query& query, const time_searcher& search,
     history_.note_earlier_start();
   const auto first = log_start_of(context_.groups());
   auto end = query.ignores_times ? decided_end() : high_watermark();
-  if (query.what == offset_query::kind::latest && query.includes_parts) {
-    const auto& singles = context_.groups().transactions().undecided();
-    end = query.ignores_times ? context_.lead().state().next_offset() : due_end_;
-    end = singles.empty() ? end : std::min(end, singles.begin()->first);
-  }
+  if (query.what == offset_query::kind::latest && query.includes_parts)
+    end = end_with_parts(query.ignores_times ? context_.lead().state().next_offset() : due_end_);
   if (query.what == offset_query::kind::earliest || query.what == offset_query::kind::latest)
     return answer(found_offset{query.what == offset_query::kind::earliest ? first : end});
   const auto& keeper = context_.lead().state().keeper();

@@ -40,8 +40,11 @@ private:
 
   /// As `high_watermark`, where times are ignored.
   [[nodiscard]] message_offset decided_end() const;
-  /// As `high_watermark`, for a reader that may have been moved past a delayed message.
-  [[nodiscard]] message_offset high_watermark_from(message_offset from);
+  /// As `due_end_`, for a reader that may have been moved past a delayed message.
+  /// @pre `high_watermark` has just been called
+  [[nodiscard]] message_offset due_end_from(message_offset from) const;
+  /// What Kafka calls the high watermark. `high_watermark` is its last stable offset.
+  [[nodiscard]] message_offset end_with_parts(message_offset due_end) const;
   [[nodiscard]] fetch_result bounds_for(const fetch_request& request);
   [[nodiscard]] result<fetch_result> with_entries(fetch_result found, const entries& read) const;
   [[nodiscard]] result<fetch_result> with_piece(fetch_result found, const piece_summary& piece,

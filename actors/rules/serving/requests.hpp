@@ -379,6 +379,8 @@ struct fetch_result {
   std::vector<offset_range> visible{}; ///< their messages that may be returned, unless expired
   message_offset next{};               ///< no other message before this one is visible
   wall_time now{};                     ///< by the leader's clock
+  /// As `high_watermark`, but behind the parts of running transactions.
+  message_offset end_with_parts{};
 };
 struct fetched_partition {
   failure why{ec::none, {}};
@@ -387,6 +389,7 @@ struct fetched_partition {
   std::vector<shared_bytes> batches{};              ///< in Kafka's format
   std::uint64_t records = 0;
   std::shared_ptr<void> memory{}; ///< counts the batches: keep it until they are written
+  std::int64_t last_stable = -1;  ///< where reading stops: at most `high_watermark`
 };
 /// What a client has really been sent, for traces.
 struct fetch_report {

@@ -53,7 +53,7 @@ void write_fetch_partition(writer& out, const log_partition& partition,
   out.int32(partition.index);
   out.code(partition.outcome.code);
   out.int64(partition.offset);
-  out.int64(partition.offset); // the last stable offset
+  out.int64(partition.last_stable);
   if (out.version() >= 5)
     out.int64(partition.log_start);
   out.count(0); // aborted transactions

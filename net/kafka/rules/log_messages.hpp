@@ -25,6 +25,7 @@ struct log_partition {
   std::int32_t current_epoch = -1; ///< the leader's, as the client knows it
   std::int32_t leader_epoch = -1;  ///< of `offset`
   bool reads_uncommitted = false;  ///< ListOffsets
+  std::int64_t last_stable = -1;   ///< Fetch
 };
 
 struct log_topic {

@@ -41,10 +41,12 @@ def publish(address: str, batch: Batch) -> None:
         producer.flush(TIMEOUT + 1)
 
 
-def consume(address: str, reading: Reading, partitions: int) -> dict[int, int]:
+def consume(address: str, reading: Reading, partitions: int, auto_commits: bool = False) -> dict[int, int]:
     """As a member. Only the outcome `ack` commits. @returns the next offset of each partition that had records"""
+    auto_commits &= reading.outcome == "ack"
     member = confluent_kafka.Consumer({
-        "bootstrap.servers": address, "group.id": reading.group, "auto.offset.reset": "earliest", "enable.auto.commit": False,
+        "bootstrap.servers": address, "group.id": reading.group, "auto.offset.reset": "earliest",
+        "enable.auto.commit": auto_commits,
         "enable.partition.eof": True, "fetch.wait.max.ms": 50, "session.timeout.ms": 6000, "heartbeat.interval.ms": 300,
         "socket.timeout.ms": TIMEOUT * 1000, **QUIET})
     offsets: dict[int, int] = {}
@@ -62,7 +64,9 @@ def consume(address: str, reading: Reading, partitions: int) -> dict[int, int]:
                 end = time.monotonic() + 1
             elif record.error().code() == confluent_kafka.KafkaError._PARTITION_EOF:
                 ended.add(record.partition())
-        if offsets and reading.outcome == "ack":
+        if auto_commits:
+            time.sleep(0.1)  # it works on the last record, while the client prefetches
+        elif offsets and reading.outcome == "ack":
             done = member.commit(offsets=[confluent_kafka.TopicPartition(reading.topic, *each) for each in offsets.items()],
                                  asynchronous=False)
             reading.answered = not any(each.error for each in done)

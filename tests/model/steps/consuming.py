@@ -35,14 +35,14 @@ def open_holder(world: World, topic: Topic, via: str, node: int, reading: Readin
         raise
 
 
-def read(world: World, topic: Topic, via: str, node: int, reading: Reading) -> None:
+def read(world: World, topic: Topic, via: str, node: int, reading: Reading, auto_commits: bool = False) -> None:
     """Takes messages and settles them, without a word to the oracle."""
     outcome, reading.outcome = reading.outcome, "disconnect" if via in ("amqp", "http") else reading.outcome
     with contextlib.suppress(Refused):
         if via == "native":
             world.native(node).consume(reading)
         elif via == "kafka":
-            kafka_api.consume(world.address("kafka", node), reading, topic.partitions)
+            kafka_api.consume(world.address("kafka", node), reading, topic.partitions, auto_commits)
         else:
             holder = open_holder(world, topic, via, node, reading, subscribes=False)
             reading.outcome = outcome
@@ -53,9 +53,10 @@ def read(world: World, topic: Topic, via: str, node: int, reading: Reading) -> N
                     holder.connection.close()
 
 
-@step(weight=4, after="publish", group=CONSUMER_GROUP, via=VIA, node=NODE, count=Choice(1, 3, 8, 100), outcome=OUTCOME)
+@step(weight=4, after="publish", group=CONSUMER_GROUP, via=VIA, node=NODE, count=Choice(1, 3, 8, 100), outcome=OUTCOME,
+      auto_commits=Hint(False, kafka=[True]))
 def consume(world: World, topic: Topic, group: str = "billing", via: str = "native", node: int = 0, count: int = 100,
-            outcome: str = "ack") -> bool | set[str]:
+            outcome: str = "ack", auto_commits: bool = False) -> bool | set[str]:
     """A new group is created by its consumer, where that is certain to reach every partition."""
     via = protocol_for(topic, group, via)
     if group not in topic.groups and (world.is_faulty or via == "kafka" or topic.kind) and not set_group(world, topic, group):
@@ -66,7 +67,7 @@ def consume(world: World, topic: Topic, group: str = "billing", via: str = "nati
     reading = Reading(topic.name, group, count, outcome)
     is_new = group not in topic.groups
     note_group(world, topic, group)
-    read(world, topic, via, node, reading)
+    read(world, topic, via, node, reading, auto_commits)
     if is_new and not reading.deliveries:
         set_group(world, topic, group)
     world.note_deliveries(reading)
