@@ -97,7 +97,6 @@ struct node_context {
   /// Only rises once the cluster has a topic; kept by the version keeper.
   std::atomic<std::uint32_t> cluster_version{newest_cluster_version};
   restored_directory restored; ///< set before any partition starts
-  bool writes_markers = false; ///< likewise: `kafka.transaction-markers`
   /// The data directory is new, and the node does not know yet whether its cluster is new too.
   std::atomic<bool> is_bootstrapping{false};
   /// Whether the node may send and store what that cluster version has introduced.

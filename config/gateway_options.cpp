@@ -51,11 +51,6 @@ void add_kafka(std::vector<option>& to) {
       "kafka.auto-create",
       "Whether a topic is created when a Kafka client that may manage it first uses it.",
       [](auto& in) -> auto& { return in.kafka.auto_create; }));
-  to.push_back(toggle(
-      "kafka.transaction-markers",
-      "Whether the end of a transaction takes an offset, as in Kafka. It counts as a rolled-back "
-      "message.",
-      [](auto& in) -> auto& { return in.kafka.transaction_markers; }));
 }
 
 } // namespace waybill::option_kinds

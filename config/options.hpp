@@ -103,7 +103,6 @@ struct node_settings {
     std::optional<listen_address> listen{}; ///< none: Kafka's clients are not served
     std::string advertise{};
     bool auto_create = true;
-    bool transaction_markers = false;
   } kafka{};
 };
 

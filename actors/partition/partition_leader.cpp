@@ -37,7 +37,6 @@ leader_terms terms_of(const partition_leader_args& args) {
                      .pace = pace_of(args.node->cluster),
                      .broadcast_grace = args.node->cluster.broadcast_grace,
                      .restored = args.node->restored,
-                     .writes_markers = args.node->writes_markers,
                      .layout = args.layout,
                      .topic_created = args.topic_created};
   for (const auto& each : args.peers)

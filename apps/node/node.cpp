@@ -188,7 +188,6 @@ struct node::impl {
     context->figures = figures;
     context->label = label_of(settings, front ? front->address() : std::nullopt);
     context->development = config.development();
-    context->writes_markers = settings.kafka.transaction_markers;
     context->cluster = {.is_clustered = !settings.coordinator.servers.empty(),
                         .session_timeout = settings.coordinator.session_timeout,
                         .replica_lag = settings.node.replica_lag,

@@ -209,7 +209,7 @@ def adoption_without_a_cut(cluster: Cluster) -> None:
     cluster.call("backup", "run", cluster.work / "archive")
     cluster.call("backup", "verify", cluster.work / "archive")
     faults = [*read_again(cluster.work / "archive")["faults"], *read_directory(cluster.work / "old")[2]]
-    must("the second readers know markers", not faults, faults)
+    must("the second readers know an operator's commit", not faults, faults)
     say("any other adoption leaves an open transaction to an operator")
 
 
@@ -228,7 +228,7 @@ def main() -> None:
         restored_transaction(single)
     with work_folder() as work, Cluster(binaries, work, 1) as cluster:
         takeover(cluster)
-    with work_folder() as work, Cluster(binaries, work, 1, "--kafka.transaction-markers=true") as cluster:
+    with work_folder() as work, Cluster(binaries, work, 1) as cluster:
         adoption_without_a_cut(cluster)
 
 

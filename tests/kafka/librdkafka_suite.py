@@ -41,7 +41,6 @@ ALONE = ("do_test_CreateTopics", "do_test_CreatePartitions", "0033_regex_subscri
 # librdkafka fetches on, and asks for the deleted topics; its last Metadata request can likewise come after the deletion.
 SETTINGS = {"0033_regex_subscribe": "fetch.wait.max.ms=10\n"}
 WITH_LOGIN = ("0135", "0142")  # without one they skip themselves
-WITH_MARKERS = ("0061", "0103", "0137")  # their last cases count the offsets that ends of transactions take
 WITH_SCRIPT = ("0045", "0077")  # they call kafka-topics.sh
 TIMEOUT = 1200  # seconds; the tests have shorter ones of their own
 CLONE_NEWNET = 0x40000000
@@ -81,8 +80,7 @@ def list_runs(source: Path) -> list[Run]:
         name = row.partition(",")[0].strip()
         is_local = "TEST_F_LOCAL" in row or name.endswith("_mock")  # two lack the flag, but use only librdkafka's mock
         if not is_local and "TEST_F_MANUAL" not in row:
-            scenario = ("login" if name.startswith(WITH_LOGIN) else "markers" if name.startswith(WITH_MARKERS)
-                        else "noautocreate" if "noautocreate" in row else "default")
+            scenario = "login" if name.startswith(WITH_LOGIN) else "noautocreate" if "noautocreate" in row else "default"
             by_number.setdefault((scenario, name[:4]), []).append(name)
     runs = []
     for (scenario, number), tests in by_number.items():
@@ -175,8 +173,7 @@ def main() -> None:
     step(source, "ip", "link", "set", "lo", "up")
     results: dict[str, tuple[str, str]] = {}
     for scenario in sorted({run.scenario for run in runs}):
-        os.environ.update(WAYBILLD_KAFKA_PARTITIONS="4", WAYBILLD_KAFKA_AUTO_CREATE=str(scenario != "noautocreate").lower(),
-                          WAYBILLD_KAFKA_TRANSACTION_MARKERS=str(scenario == "markers").lower())
+        os.environ.update(WAYBILLD_KAFKA_PARTITIONS="4", WAYBILLD_KAFKA_AUTO_CREATE=str(scenario != "noautocreate").lower())
         with a_cluster(options.bin) as cluster, ThreadPoolExecutor(options.jobs) as pool:
             configure(cluster, scenario)
             processes = cluster.pids()

@@ -113,7 +113,6 @@ public:
   world time;
   limits bounds;
   restored_directory restored;
-  bool writes_markers = false;
   std::deque<simulated_partition> partitions;
   // For a `topic_world`; both may be empty.
   std::function<std::shared_ptr<transaction_leader>(simulated_partition&)> make_leader;

@@ -23,7 +23,6 @@ leader_terms terms_for(const transaction_cluster& cluster, const simulated_parti
           .is_clustered = true,
           .broadcast_grace = cluster.plan.broadcast_grace,
           .restored = cluster.restored,
-          .writes_markers = cluster.writes_markers,
           .layout = of.layout};
 }
 

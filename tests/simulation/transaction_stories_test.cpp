@@ -388,24 +388,14 @@ TEST_CASE_METHOD(transaction_story, "an undecided output that can expire holds u
   CHECK_FALSE(take(output));
 }
 
-TEST_CASE_METHOD(transaction_story, "a marker holds up no publish to a group with a byte limit") {
-  cluster.writes_markers = true;
-  cluster.depose(output.id, leader_fate::dies, 0);
-  cluster.elect(output.id);
+TEST_CASE_METHOD(transaction_story, "a marker that an earlier release has stored reaches nobody") {
+  output.leader->rules().append(
+      entry_kind::prepared, 1,
+      encode_publish_body({std::string{kafka_producer}, {}, {}, {}, batch_with(1)}));
   cluster.pass(long_while);
-  policy_update change;
-  change.max_bytes = 1'000'000;
-  change.overflow = overflow_mode::refuse;
-  REQUIRE(answer_of<void>([this, &change](auto then) {
-    output.leader->served().groups(cluster.now()).set(lease_group, change, then);
-  }));
-  prepare_kafka();
-  request.what = kind::end;
-  home.leader->transact(request, [](const auto&) {});
-  cluster.pass_until([this] { return output.leader->rules().log().next_offset().value == 2; },
-                     "no marker is appended");
-  CHECK(code_of(write({std::string{request_producer}, {}, {}, {}, batch_with(1)})) == ec::none);
-  CHECK(output.table().state_of({1}) == state::rolled_back);
+  CHECK(output_state() == state::rolled_back);
+  REQUIRE(write({std::string{request_producer}, {}, {}, {}, batch_with(1)}));
+  CHECK(take(output) == message_offset{1});
 }
 
 TEST_CASE_METHOD(transaction_story, "an output expires only once it is committed") {

@@ -104,7 +104,6 @@ struct leader_terms {
   /// started in the topic's other partitions meanwhile. 0: it never keeps any for such a group.
   milliseconds broadcast_grace{};
   restored_directory restored{};
-  bool writes_markers = false; ///< the end of a Kafka producer's part takes an offset
   topic_layout layout{};
   wall_time topic_created{};
 };

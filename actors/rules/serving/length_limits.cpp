@@ -253,11 +253,6 @@ length_verdict length_limits::admit(const length_request& request) {
   return taken;
 }
 
-void length_limits::admit_marker() {
-  if (is_in_use() && needs_sizes_ && sizes_.end() == context_.lead().log().next_offset())
-    sizes_.add(0);
-}
-
 // ---- What goes ----------------------------------------------------------------------------------
 
 std::optional<message_offset> length_limits::enforce() {

@@ -44,8 +44,6 @@ public:
   /// Must be the last check before the append.
   /// @errors in the verdict: `queue_full`; `overloaded` while the sizes of a backlog are being read
   [[nodiscard]] length_verdict admit(const length_request& request);
-  /// Likewise for a transaction's marker, which no group gets.
-  void admit_marker();
   /// Follows the deliveries of a turn, and takes out what exceeds a limit.
   /// @returns a message that must be read for its size
   [[nodiscard]] std::optional<message_offset> enforce();

@@ -2,7 +2,6 @@
 #include "actors/rules/serving/part_handler.hpp"
 
 #include "actors/rules/delivery/transaction_table.hpp"
-#include "storage/model/request_names.hpp"
 
 namespace waybill {
 
@@ -121,7 +120,6 @@ void part_handler::end(transaction_step step, const reply& answer) {
       // An operator cannot know that every output is stored, so the inputs have to return.
       if (step.commits && step.cause != decision_cause::manual)
         append_holds(*part, step);
-      append_marker(*part);
     }
     context_.append(entry_kind::decision, record,
                     [this, id = step.id, answer](const result<applied_entry>& outcome) {
@@ -148,17 +146,6 @@ void part_handler::append_holds(const transaction_part& part, const transaction_
     context_.append(entry_kind::delivery, acks);
   for (const auto& each : part.positions)
     offsets_.commit_held(each, part.user);
-}
-
-/// A prepared batch that belongs to no part is rolled back as it is applied, which leaves a gap.
-void part_handler::append_marker(const transaction_part& part) {
-  if (!context_.lead().terms().writes_markers || part.producer.id == 0 || part.ranges.empty() ||
-      context_.closed())
-    return;
-  const auto batch = batch_of_messages({message_view{{}, {}, "transaction marker"}}, {});
-  lengths_.admit_marker();
-  context_.lead().append(entry_kind::prepared, 1,
-                         encode_publish_body({std::string{kafka_producer}, {}, {}, {}, batch}));
 }
 
 void part_handler::end_orphan(const transaction_id& id, transaction_state outcome) {

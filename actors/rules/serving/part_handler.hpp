@@ -3,7 +3,6 @@
 #pragma once
 
 #include "actors/rules/delivery/part_table.hpp"
-#include "actors/rules/serving/length_limits.hpp"
 #include "actors/rules/serving/offset_handler.hpp"
 
 namespace waybill {
@@ -12,9 +11,8 @@ class part_handler final : public control_observer {
 public:
   static constexpr milliseconds check_back_interval{5'000};
 
-  part_handler(const desk_context& context, offset_handler& offsets, length_limits& lengths,
-               peer_host& peers)
-      : context_{context}, offsets_{offsets}, lengths_{lengths}, peers_{peers} {}
+  part_handler(const desk_context& context, offset_handler& offsets, peer_host& peers)
+      : context_{context}, offsets_{offsets}, peers_{peers} {}
 
   /// Works on a full disk. @pre the request is for a part, and the leader leads
   void handle(const transaction_request& request, const answer_to<transaction_response>& answer);
@@ -40,7 +38,6 @@ private:
   void seal(const transaction_id& id, const reply& answer);
   void end(transaction_step step, const reply& answer);
   void append_holds(const transaction_part& part, const transaction_step& ending);
-  void append_marker(const transaction_part& part);
   /// Answers by whether the step has taken effect.
   void append(const transaction_step& step, const reply& answer);
   void ask_home(const transaction_id& id);
@@ -50,7 +47,6 @@ private:
 
   const desk_context& context_;
   offset_handler& offsets_;
-  length_limits& lengths_;
   peer_host& peers_;
   std::set<transaction_id> sealing_, ending_; ///< appended, and not applied
   std::set<transaction_id> lasting_;          ///< were there at the last check-back
