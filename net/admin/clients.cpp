@@ -80,8 +80,7 @@ std::optional<kafka_group_view> describe_kafka_group(admin_api& cluster, const s
     auto& row = rows[each.partition];
     if (each.committed)
       row.committed = each.committed->value;
-    // The end was read later than the group's own count, and the three numbers should agree.
-    row.lag = row.committed && row.end ? *row.end - std::min(*row.end, *row.committed) : each.ready;
+    row.lag = each.ready; // the offsets in between may also be those of rolled-back messages
   }
   for (auto& [number, row] : rows) {
     row.partition = number;

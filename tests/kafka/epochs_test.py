@@ -242,12 +242,13 @@ def rolled_back_messages_are_no_lag(node: Node) -> None:
         client.commit("behind", "undone", 0)
         for number in range(2):
             roll_back(node, "undone", number)
-        found = [client.position(each, "undone").offset for each in ("billing", "behind")]
-        must("only a position directly before them moves behind them", found == [3, 0], found)
-        for version in 11, 12:
-            headers = list(batch_headers(client.call_partition(FETCH, version, "undone", offset=1).records))
-            must("a control batch takes a consumer past them",
-                 headers and all(each.is_control for each in headers) and headers[-1].offsets[-1] == 2, headers)
+        client.commit("late", "undone", 1, epoch=7)
+        found = [((each := client.position(group, "undone")).offset, each.epoch) for group in ("billing", "behind", "late")]
+        must("each position reads back as it was committed", found == [(1, -1), (0, -1), (1, 7)], found)
+    (listed,) = [line.split() for line in node.waybill.call("group", "list", "undone").splitlines() if line.startswith("billing")]
+    (described,) = node.waybill.objects("group", "describe", "undone", "billing")
+    lags = int(listed[1]), described["kafka"]["partitions"][0]["lag"]
+    must("the list and the description agree", lags == (0, 0), lags)
 
 
 def rollbacks_are_no_errors_for_librdkafka(node: Node) -> None:

@@ -56,18 +56,15 @@ group_position position_of(const groups_state& state, std::string_view group) {
 
 group_position resume_position(const groups_state& state, std::string_view group, wall_time now) {
   auto position = position_of(state, group);
-  if (!position.offset || is_negative(*position.offset))
+  if (!position.offset || is_negative(*position.offset) || position.leader_epoch >= -1)
     return position;
-  offset_ranges arrived;
-  if (position.leader_epoch < -1) {
-    position.leader_epoch = beyond_the_end(position.leader_epoch);
-    arrived =
-        unsettled_in(state, group, acknowledged_by_commit(state, group, *position.offset, now));
-  }
-  const auto next = state.transactions().rolled_back().first_outside(
-      arrived.empty() ? *position.offset : arrived.front().first);
-  if (std::exchange(position.offset, next) != next)
+  position.leader_epoch = beyond_the_end(position.leader_epoch);
+  const auto arrived =
+      unsettled_in(state, group, acknowledged_by_commit(state, group, *position.offset, now));
+  if (!arrived.empty()) {
+    position.offset = arrived.front().first;
     position.leader_epoch = -1;
+  }
   return position;
 }
 

@@ -24,8 +24,8 @@ namespace waybill {
 [[nodiscard]] constexpr std::int32_t beyond_the_end(std::int32_t leader_epoch) {
   return -3 - std::min(leader_epoch, INT32_MAX - 2);
 }
-/// Where a consumer continues. That is the position, but behind messages that were rolled back
-/// there, and before messages that have arrived since a commit beyond the end of the log.
+/// Where a consumer continues. That is the position, but before messages that have arrived since a
+/// commit beyond the end of the log.
 [[nodiscard]] group_position resume_position(const groups_state& state, std::string_view group,
                                              wall_time now);
 /// Whether a member of some group of the kind `offsets` may be reading at this offset.
