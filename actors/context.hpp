@@ -97,6 +97,10 @@ struct node_context {
   /// Only rises once the cluster has a topic; kept by the version keeper.
   std::atomic<std::uint32_t> cluster_version{newest_cluster_version};
   restored_directory restored; ///< set before any partition starts
+  /// Likewise. Whether a record says that this user was removed. Any thread.
+  std::function<bool(const std::string&)> is_removed_user = [](const std::string&) {
+    return false;
+  };
   /// The data directory is new, and the node does not know yet whether its cluster is new too.
   std::atomic<bool> is_bootstrapping{false};
   /// Whether the node may send and store what that cluster version has introduced.

@@ -162,6 +162,7 @@ struct kafka_limits {
   std::uint64_t members_max = 1'000; ///< of one group
   std::uint64_t groups_max = 10'000;
   milliseconds group_grace{604'800'000}; ///< of a group without members and a commit; 0: none
+  milliseconds transaction_timeout_max{3'600'000};
 };
 
 struct trash_limits {

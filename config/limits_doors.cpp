@@ -146,6 +146,10 @@ void add_kafka(keys& to) {
   to.push_back(span<g, &m::fetch_wait_max>("kafka.fetch-wait-max", milliseconds{1}, 10 * minute,
                                            "Maximum time that one fetch waits for records.",
                                            "The fetch returns what there is.", none));
+  to.push_back(span<g, &m::transaction_timeout_max>(
+      "kafka.transaction-timeout-max", milliseconds{1'000}, std::chrono::days{7},
+      "Maximum transaction.timeout.ms of a producer.",
+      "The producer is refused with INVALID_TRANSACTION_TIMEOUT.", answered));
   to.push_back(count<g, &m::members_max>(
       "kafka.members-max", "members", {1, 100'000}, "Maximum members per Kafka group.",
       "Further members are refused with GROUP_MAX_SIZE_REACHED.", near));

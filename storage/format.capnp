@@ -546,7 +546,7 @@ struct TransactionProducer {
 }
 
 struct TransactionStep {
-  action @0 :UInt8;   # of a part: 1 open, 2 hold acks, 3 hold position, 4 seal, 5 outcome, 6 end, 7 fence;
+  action @0 :UInt8;   # of a part: 1 open, 2 hold acks, 3 hold position, 4 seal, 5 outcome, 6 end, 7 fence, 14 supersede;
                       # of a home: 8 begin, 9 join, 10 decide, 11 finish, 12 name, 13 reset
   id @1 :TransactionId;
   producer @2 :TransactionProducer;

@@ -110,6 +110,11 @@ result<void> security::read_users(const context_ptr& node) {
   if (!opened)
     return opened.error();
   impl_->users = *std::move(opened);
+  node->is_removed_user = [users = impl_->users.get()](const std::string& name) {
+    const auto table = users->table();
+    const auto* const record = table->record_of(name);
+    return record != nullptr && record->is_removed;
+  };
   return {};
 }
 

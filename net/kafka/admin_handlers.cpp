@@ -271,6 +271,8 @@ void describe_node_configs(const exchange& call, resource& into) {
   add("log.retention.hours", int32,
       std::to_string(std::chrono::ceil<std::chrono::hours>(keep).count()));
   add("log.dirs", text, log_directory_for(call.client));
+  add("transaction.max.timeout.ms", int32,
+      std::to_string(bounds.kafka.transaction_timeout_max.count()));
   add("num.partitions", int32, std::to_string(bounds.kafka.partitions));
   std::ranges::sort(into.configs, {}, &described_config::name);
 }

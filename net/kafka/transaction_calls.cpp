@@ -37,10 +37,14 @@ transaction_producer producer_of(const produce_message& message) {
 
 } // namespace
 
+bool manages_transactions(const frontend::client_context& client) {
+  return client.may(need{need::kind::manage, std::string{transactions_topic}});
+}
+
 frontend::task<result<transaction_response>> ask_home(frontend::client_context& client,
                                                       transaction_request request) {
   request.user = client.asker_name();
-  request.is_administrator = client.administers();
+  request.is_administrator = manages_transactions(client);
   request.protocol = "kafka";
   result<transaction_response> answer{transaction_response{}};
   if (const auto why = objection_to_name(client, request.name)) {

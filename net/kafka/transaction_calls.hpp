@@ -9,6 +9,9 @@
 
 namespace waybill::kafka {
 
+/// Whether the client may use the transactional ids of other users.
+[[nodiscard]] bool manages_transactions(const frontend::client_context& client);
+
 /// Asks the home of the request's name, for this client. Logs a refusal that no retry helps with,
 /// since the responses have only a code.
 [[nodiscard]] frontend::task<result<transaction_response>>

@@ -55,7 +55,8 @@ transaction_request description_of(const exchange& call, std::string name) {
   return {.what = home_request::describe,
           .name = std::move(name),
           .user = call.client.asker_name(),
-          .is_administrator = call.client.may(need{need::kind::oversee}),
+          .is_administrator =
+              call.client.may(need{need::kind::oversee}) || manages_transactions(call.client),
           .connection = call.asked.connection};
 }
 
@@ -69,12 +70,17 @@ frontend::task<> handle_init_producer_id(exchange& call) {
   auto request = request_of(home_request::open_name, call, message);
   request.unused_id =
       static_cast<std::uint64_t>(call.gateway.brokers.take_producer_id().value_or(0));
+  const auto timeout_max = call.client.node().bounds().kafka.transaction_timeout_max;
   coordinator_answer answer;
   if (request.unused_id == 0) {
     answer.code = error::coordinator_load_in_progress;
   } else if (request.name.empty()) {
     answer.producer = {request.unused_id};
-  } else if (message.timeout.count() <= 0 || message.timeout > transaction_timeout_max) {
+  } else if (message.timeout.count() <= 0 || message.timeout > timeout_max) {
+    call.client.node().log_refusal(call.client.address(),
+                                   "transaction.timeout.ms must be from 1 to " +
+                                       std::to_string(timeout_max.count()) +
+                                       ": change it, or raise kafka.transaction-timeout-max");
     answer.code = error::invalid_transaction_timeout;
   } else {
     auto asked = coordinate(call, std::move(request));

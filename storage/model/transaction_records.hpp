@@ -146,7 +146,7 @@ struct registered_name {
   // Of a producer.
   std::string user{}; ///< empty: nobody owns it
   transaction_producer producer{};
-  transaction_producer previous{}; ///< has asked for the current epoch, and may ask again
+  transaction_producer previous{}; ///< has asked for the current epoch or timed out; may ask for it
   std::chrono::milliseconds timeout{};
   // Of a key.
   request_number request{};
@@ -198,17 +198,20 @@ enum class transaction_action : std::uint8_t {
   open = 1,          ///< a part for `producer`
   hold_acks = 2,     ///< opens the part if necessary
   hold_position = 3, ///< replaces the group's earlier one in the part
-  seal = 4,
+  seal = 4,          ///< with `commits` also if the part has lost a group
   /// Changes nothing. It names the decision for the acks and positions in the next entries.
   outcome = 5,
-  end = 6,     ///< decides the part's messages, and releases its holds
-  fence = 7,   ///< stores that of `position` as a `read_fence`
-  begin = 8,   ///< completes the row that the anchor has made, and stores `name`
-  join = 9,    ///< adds `parts`
-  decide = 10, ///< in the record that decides the anchor. The name gets `producer`, if that is set
-  finish = 11, ///< all parts have ended
-  name = 12,   ///< stores `name`
-  reset = 13   ///< forgets all producers, and abandons the undecided transactions
+  end = 6,   ///< decides the part's messages, and releases its holds
+  fence = 7, ///< stores that of `position` as a `read_fence`
+  begin = 8, ///< completes the row that the anchor has made, and stores `name`
+  join = 9,  ///< adds `parts`
+  /// In the record that decides the anchor. The name gets `producer`, if that is set, and unless
+  /// the client has decided, the `previous` of `name`.
+  decide = 10,
+  finish = 11,   ///< all parts have ended
+  name = 12,     ///< stores `name`
+  reset = 13,    ///< forgets all producers, and abandons the undecided transactions
+  supersede = 14 ///< drops the group's held positions with a lower number than that of `position`
 };
 
 /// Who has decided a transaction; numbers are on disk.

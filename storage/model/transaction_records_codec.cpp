@@ -252,7 +252,7 @@ struct transaction_codec {
   static transaction_step read(format::TransactionStep::Reader in) {
     if (in.getAction() == 0)
       throw bad_content{"a step of a transaction has no action"};
-    return {.action = enumerator_of(in.getAction(), transaction_action::reset),
+    return {.action = enumerator_of(in.getAction(), transaction_action::supersede),
             .id = read(in.getId()),
             .producer = read(in.getProducer()),
             .commits = in.getCommits(),

@@ -110,7 +110,7 @@ def bad_requests_store_nothing(s: Served) -> None:
     rolled_back(s.api, 404, "unknown_topic", {"messages": [good, good | {"topic": "missing"}]})
     rolled_back(s.api, 404, "unknown_partition", {"messages": [good, good | {"partition": 1}]})
     rolled_back(s.api, 413, "batch_too_large", {"messages": [good] * 10_001})
-    rolled_back(s.api, 422, "limit_reached", {"messages": [good | {"topic": f"t{number}"} for number in range(1001)]})
+    rolled_back(s.api, 404, "unknown_topic", {"messages": [good | {"topic": f"t{number}"} for number in range(1001)]})
     same("nothing is stored", s.api.items(f"{t.link}/messages"), [])
 
 

@@ -83,7 +83,7 @@ def check_decision(record: Capnp, e: Entry) -> None:
             if not record.integer(each, 0) < record.integer(each, 8) <= e.first_offset:
                 raise ValueError("a decision about messages that are not there")
     for step in record.structs(record.pointer(record.root(), 2)):
-        if not 1 <= record.integer(step, 0, "<B") <= 13:
+        if not 1 <= record.integer(step, 0, "<B") <= 14:
             raise ValueError("a step of a transaction with an unknown action")
         acks = record.pointer(step, 4)
         if acks and any(record.integer(each, 8) > e.first_offset for each in record.structs(record.pointer(acks, 1))):

@@ -47,7 +47,8 @@ BROKER_SETTINGS = {
     "advertised.listeners": STRING, "auto.create.topics.enable": BOOLEAN, "broker.id": INT, "compression.type": STRING,
     "default.replication.factor": INT, "delete.topic.enable": BOOLEAN, "listeners": STRING, "log.cleanup.policy": LIST,
     "log.message.timestamp.type": STRING, "log.retention.bytes": LONG, "log.retention.ms": LONG, "log.segment.bytes": INT,
-    "message.max.bytes": INT, "min.insync.replicas": INT, "num.partitions": INT, "offsets.retention.minutes": INT}
+    "message.max.bytes": INT, "min.insync.replicas": INT, "num.partitions": INT, "offsets.retention.minutes": INT,
+    "transaction.max.timeout.ms": INT}
 
 
 def now_ms() -> int:

@@ -26,7 +26,7 @@ DESCRIBE = Api(65, 0, "names:str*", "throttle:i32 found:[ error:i16 name:str sta
 LIST = Api(66, 0, "states:str* producers:i64* duration:i64@1=-1",
            "throttle:i32 error:i16 unknown:str* found:[ name:str producer:i64 state:str ]")
 UNKNOWN_TOPIC, NOT_ENOUGH_REPLICAS, INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, CONCURRENT_TRANSACTIONS = 3, 19, 47, 48, 51
-NOT_ATTEMPTED, PRODUCER_FENCED, NOT_FOUND = 55, 90, 105
+INVALID_MAPPING, NOT_ATTEMPTED, PRODUCER_FENCED, NOT_FOUND = 49, 55, 90, 105
 
 
 def error_of(response: Any) -> int:
@@ -36,12 +36,12 @@ def error_of(response: Any) -> int:
 class WireProducer(WireClient):
     """Its transactional id is also the name of its topic."""
 
-    def __init__(self, node: Node, name: str) -> None:
-        create_topic(node.kafka, name)
+    def __init__(self, node: Node, name: str, timeout: int = 600_000, partitions: int = 1) -> None:
+        create_topic(node.kafka, name, partitions)
         super().__init__(node.kafka)
         self.topic = name
         self.identity: dict[str, Any] = {"transaction": name}
-        granted = self.retrying(INIT, 5)
+        granted = self.retrying(INIT, 5, timeout=timeout)
         must("a new name gets epoch 0", (granted.error, granted.epoch) == (0, 0), granted)
         self.identity.update(producer=granted.producer, epoch=0)
 
@@ -113,6 +113,35 @@ def each_transaction_has_its_own_epoch_with_kip_890(node: Node) -> None:
     must_read(node, "epochs", ["committed"])
 
 
+def a_producer_goes_on_after_a_timeout(node: Node) -> None:
+    for name, api, epoch in ("aborts", END, 1), ("initialises", INIT, 2):
+        with WireProducer(node, name, timeout=3000) as producer:
+            must("the record is stored", producer.write("slow", 0, version=12) == 0)
+            until("the transaction times out", lambda: producer.call(DESCRIBE, 0, names=[name]).found[0].state == "CompleteAbort")
+            must("it cannot commit", producer.retrying(END, 5, commits=True).error == INVALID_TXN_STATE)
+            answers = [producer.retrying(api, 5, commits=False) for _ in range(2)]
+            must("it gets a new epoch, also twice", [(each.error, each.epoch) for each in answers] == [(0, epoch)] * 2, answers)
+            must("its old epoch is over", producer.write("late", 1, version=12) == INVALID_PRODUCER_EPOCH)
+            must("the next transaction begins", producer.write("next", 0, epoch=epoch, version=12) == 0)
+            must("and commits", producer.retrying(END, 5, epoch=epoch, commits=True).error == 0)
+        must_read(node, name, ["next"])
+
+
+def a_commit_under_an_unknown_id_is_not_fenced(node: Node) -> None:
+    with WireProducer(node, "mapped") as producer:
+        codes = [producer.retrying(END, 3, commits=True, transaction="absent").error,
+                 producer.retrying(END, 3, commits=True, producer=1).error]
+    must("the mapping is invalid", codes == [INVALID_MAPPING] * 2, codes)
+
+
+def a_transaction_has_more_than_1000_partitions(node: Node) -> None:
+    with WireProducer(node, "wide", partitions=1001) as producer:
+        found = producer.retrying(ADD_PARTITIONS, 3, topics=[{"name": "wide", "partitions": range(1001)}])
+        must("all are added", error_of(found) == 0, found.topics[0].partitions[0])
+        must("it commits", producer.write("wide", 0) == 0 and producer.retrying(END, 3, commits=True).error == 0)
+    must_read(node, "wide", ["wide"])
+
+
 def transactions_are_listed_and_described(node: Node) -> None:
     with WireProducer(node, "listed") as producer:
         def listed(**filters: Any) -> list[tuple[str, str]]:
@@ -134,4 +163,5 @@ if __name__ == "__main__":
     with kafka_node(parse_bin(__doc__)) as started:
         run_cases(started, a_write_outside_a_transaction_is_refused, no_partition_is_added_if_one_is_unknown,
                   a_late_end_does_not_reach_the_next_transaction, each_transaction_has_its_own_epoch_with_kip_890,
-                  transactions_are_listed_and_described)
+                  transactions_are_listed_and_described, a_producer_goes_on_after_a_timeout,
+                  a_commit_under_an_unknown_id_is_not_fenced, a_transaction_has_more_than_1000_partitions)

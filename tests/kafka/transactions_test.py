@@ -7,6 +7,7 @@ import contextlib
 from typing import Any
 
 from confluent_kafka import KafkaError, Producer, TopicPartition  # type: ignore[import]
+from confluent_kafka.admin import AdminClient  # type: ignore[import]
 
 from logins_test import PLAIN, add_user, login
 from support.checks import TIMEOUT, must, until
@@ -14,7 +15,7 @@ from support.cluster import work_folder
 from support.kafka_brokers import (Options, audit_passes, consumer, create_topic, produce, read_partition, refusal, run_cases,
                                    take, values_of)
 from support.programs import Node, ask_http, parse_bin
-from wire_client import LIST_OFFSETS, OFFSET_FETCH, WireClient
+from wire_client import FETCH, LIST_OFFSETS, OFFSET_FETCH, WireClient, one_partition, values_in
 
 UNSTABLE_OFFSET_COMMIT = 88
 
@@ -46,8 +47,12 @@ def only_committed_records_are_read(node: Node) -> None:
     producer.abort_transaction(TIMEOUT)
     begin_with(producer, "committed", "orders", "invoices")
     produce(node.kafka, "orders", ["plain"])
-    must_read(node, "orders", [])
+    must("read_committed ends before the open transaction", read_partition(node.kafka, "orders") == [])
     with WireClient(node.kafka) as client:
+        for level in 0, 1:
+            found = client.call(FETCH, 11, isolation=level, topics=one_partition("orders")).topics[0].partitions[0]
+            must("a fetch has no record, and shows that some wait",
+                 (values_in(found.records), found.stable, found.end) == ([], 1, 3), found)
         ends = [client.call(LIST_OFFSETS, 2, isolation=level, topics=[{"name": "orders", "partitions": [{}]}])
                 .topics[0].partitions[0].offset for level in (0, 1)]
     must("only the end for read_uncommitted lies behind the open transaction", ends == [3, 1], ends)
@@ -121,6 +126,49 @@ def one_producer_commits_for_two_groups(node: Node) -> None:
     must("both have moved", [stable_position(node, group, "both") for group in ("left", "right")] == [(0, 2)] * 2)
 
 
+def send_position(node: Node, producer: Any, group: str, offset: int) -> None:
+    """Begins a transaction, for the topic of the group's name."""
+    producer.begin_transaction()
+    with contextlib.closing(consumer(node.kafka, group)) as reader:
+        producer.send_offsets_to_transaction([TopicPartition(group, 0, offset)], reader.consumer_group_metadata(), TIMEOUT)
+
+
+def the_position_that_was_sent_last_wins(node: Node) -> None:
+    produce(node.kafka, "last", "abcdef")
+    first, second = initialised(node, "first"), initialised(node, "second")
+    send_position(node, first, "last", 1)
+    with WireClient(node.kafka) as client:
+        must("a plain commit succeeds", client.commit("last", "last", 2) == 0)
+    first.commit_transaction(TIMEOUT)
+    must("the plain commit stays", stable_position(node, "last", "last") == (0, 2))
+    for offset, end_second, expected in (3, second.commit_transaction, 4), (5, second.abort_transaction, 5):
+        send_position(node, first, "last", offset)
+        send_position(node, second, "last", offset + 1)
+        end_second(TIMEOUT)
+        first.commit_transaction(TIMEOUT)
+        found = stable_position(node, "last", "last")
+        must("the later transaction wins if it commits", found == (0, expected), found)
+
+
+def a_deletion_does_not_stop_the_rest(node: Node) -> None:
+    producer, admin = initialised(node, "sink"), AdminClient({"bootstrap.servers": node.kafka})
+    begin_with(producer, "trashed", "rest", "trashed")
+    admin.delete_topics(["trashed"])["trashed"].result()
+    producer.commit_transaction(TIMEOUT)
+    node.waybill.call("trash", "restore", "trashed")
+    must_read(node, "trashed", ["trashed"])
+    begin_with(producer, "gone", "rest", "gone")
+    node.waybill.call("topic", "delete", "gone", "--permanent", "--yes")
+    producer.commit_transaction(TIMEOUT)
+    produce(node.kafka, "left", "a")
+    send_position(node, producer, "left", 1)
+    producer.produce("rest", "group", partition=0)
+    node.waybill.call("group", "delete", "left", "left", "--yes")
+    producer.commit_transaction(TIMEOUT)
+    must_read(node, "rest", ["trashed", "gone", "group"])
+    must("the deleted group has no position", stable_position(node, "left", "left") == (0, -1))
+
+
 def a_former_member_cannot_commit_positions(node: Node) -> None:
     produce(node.kafka, "shared", ["a"])
     producer = initialised(node, "zombie")
@@ -161,35 +209,21 @@ def a_name_belongs_to_its_user(node: Node) -> None:
     must("another user cannot fence it", error.code() == KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, error)
     begin_with(producer, "granted", "orders")
     producer.commit_transaction(TIMEOUT)
-
-
-def a_marker_takes_an_offset_and_reaches_nobody(node: Node) -> None:
-    create_topic(node.kafka, "marked")
-    node.waybill.call("topic", "set", "marked", "--keep", "7d")  # for the late group
-    node.waybill.call("group", "set", "marked", "early", "--ordered")
-    producer = initialised(node, "marked")
-    for value in "first", "aborted", "second":
-        begin_with(producer, value, "marked")
-        (producer.abort_transaction if value == "aborted" else producer.commit_transaction)(TIMEOUT)
-    produce(node.kafka, "marked", ["plain"])
-    must("a marker's trace says what it is", "marks the end" in node.waybill.call("trace", "marked/0/1"))
-    until("the metrics count the markers as rolled back",
-          lambda: 'decided_total{topic="marked",outcome="rolled_back"} 4' in ask_http(node.http, "/metrics")[1])
-    for group in "early", "late":
-        found = values_of(read_partition(node.kafka, "marked"))
-        must("the offsets are Kafka's", found == [(0, "first"), (4, "second"), (6, "plain")], found)
-        native = node.waybill.call("consume", "marked", "--group", group, "--max", "3").split()
-        must("a native group gets no marker", sorted(native) == ["first", "plain", "second"], native)
-        node.kill()
-        node.start()
+    manager = login(PLAIN, "manager", add_user(node, "manager", "--publish", "orders", "--manage", "waybill.transactions"))
+    initialised(node, "owned", manager)
+    refusal(lambda: initialised(node, "owned", other))
+    node.waybill.call("user", "remove", "shop", "--yes")
+    successor = initialised(node, "owned", other)
+    error = refusal(lambda: initialised(node, "owned", login(PLAIN, "third", add_user(node, "third", "--publish", "orders"))))
+    must("it is the successor's now", error.code() == KafkaError.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, error)
+    begin_with(successor, "inherited", "orders")
+    successor.commit_transaction(TIMEOUT)
 
 
 if __name__ == "__main__":
     binaries, listeners = parse_bin(__doc__), ["kafka", "http"]
-    with work_folder() as work, Node.within(binaries, work, "--kafka.transaction-markers=true", listeners=listeners) as started:
-        run_cases(started, a_marker_takes_an_offset_and_reaches_nobody)
     with work_folder() as work, Node.within(binaries, work, listeners=listeners) as started:
         run_cases(started, only_committed_records_are_read, a_new_producer_fences_the_old_one, a_transaction_times_out,
                   positions_follow_the_decision_across_a_kill, one_producer_commits_for_two_groups,
                   a_former_member_cannot_commit_positions, operators_see_a_transaction_and_can_only_roll_it_back,
-                  a_name_belongs_to_its_user)
+                  the_position_that_was_sent_last_wins, a_deletion_does_not_stop_the_rest, a_name_belongs_to_its_user)

@@ -118,6 +118,15 @@ public:
     });
   }
 
+  kafka::error init_transactions(milliseconds timeout) {
+    auto out = begin(kafka::api::init_producer_id, 0);
+    out.text("shop");
+    out.int32(static_cast<std::int32_t>(timeout.count()));
+    auto in = call(out);
+    in.int32();
+    return static_cast<kafka::error>(in.int16());
+  }
+
 private:
   static kafka::writer begin(kafka::api key, std::int16_t version) {
     kafka::writer out{{version}};
@@ -228,6 +237,11 @@ void add_kafka_drivers(limit_drivers& to) {
     CHECK(s.fetch() / value.size() == 1);
   });
   add_kafka_driver(to, "kafka.fetch-wait-max=50ms", [](kafka_scene& s) { CHECK(s.fetch() == 0); });
+  add_kafka_driver(to, "kafka.transaction-timeout-max=2h", [](kafka_scene& s) {
+    CHECK(comes_true(patience, [&s] { return s.init_transactions(2h) == kafka::error::none; }));
+    CHECK(s.init_transactions(2h + 1ms) == kafka::error::invalid_transaction_timeout);
+    CHECK(s.house.node().has_said("kafka.transaction-timeout-max"));
+  });
   add_kafka_driver(to, "kafka.members-max=1", [](kafka_scene& s) {
     CHECK(s.join("billing") == kafka::error::none);
     CHECK(s.join("billing") == kafka::error::group_max_size_reached);

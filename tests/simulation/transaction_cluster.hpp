@@ -23,6 +23,7 @@ struct transaction_plan {
   std::uint64_t attempts_max = 16;
   bool is_ordered = false;
   milliseconds broadcast_grace{};
+  bool has_version_0_4 = true;
 };
 
 /// What outlives a partition's leaders.

@@ -204,7 +204,8 @@ history_outcome run_transaction_history(std::uint64_t seed, transaction_mistake 
                                         world::telling told) {
   history_outcome outcome;
   world chance{seed, told};
-  const auto plan = draw_plan(chance, planted);
+  auto plan = draw_plan(chance, planted);
+  plan.has_version_0_4 = seed % 8 != 1;
   std::string phase;
   try {
     transaction_cluster cluster{plan, chance, outcome};

@@ -17,13 +17,14 @@ TEST_CASE("transactions are atomic through failovers, late calls and restores") 
   for (const auto* const event : {"commits, native", "commits, Kafka", "timeouts", "check-backs",
                                   "failovers that lose entries", "restores amid transactions"})
     CHECK(seen[event] >= 50);
+  CHECK(seen["producers that go on after a timeout"] >= 10);
 }
 
 TEST_CASE("a mistake in any rule of transactions breaks a promise") {
   constexpr std::uint64_t histories_max = 20'000;
   // A search begins at the seed that is known to find its mistake, and goes on if that has changed.
   constexpr std::array<std::uint64_t, transaction_mistake_names.size()> first_seeds{
-      0, 10, 2, 5, 72, 4, 21, 21, 7480, 265, 130, 2, 2, 45, 2660, 908, 32, 9, 90};
+      0, 10, 2, 51, 72, 10, 95, 31, 7480, 265, 468, 2, 2, 45, 2660, 2055, 32, 9, 90};
   for (std::size_t number = 1; number < transaction_mistake_names.size(); ++number) {
     INFO(transaction_mistake_names.at(number));
     auto seed = first_seeds.at(number);

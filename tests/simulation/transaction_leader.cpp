@@ -38,6 +38,7 @@ transaction_leader::transaction_leader(transaction_cluster& cluster, simulated_p
 
 bool transaction_leader::is_current() const { return of_.leader == this; }
 bool transaction_leader::is_full() const { return of_.is_full; }
+bool transaction_leader::has_version_0_4() const { return cluster_.plan.has_version_0_4; }
 std::uint64_t transaction_leader::draw() { return cluster_.time.draw_number(); }
 
 void transaction_leader::soon(const std::function<void(const moment&)>& what) {

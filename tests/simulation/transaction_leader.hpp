@@ -75,6 +75,7 @@ private:
 
   [[nodiscard]] bool is_up() const override { return true; }
   [[nodiscard]] bool is_disk_full() const override { return is_full(); }
+  [[nodiscard]] bool has_version_0_4() const override;
   [[nodiscard]] std::uint64_t pending_bytes() const override { return 0; }
   std::optional<message_facts> facts_of(message_offset offset, wants_key key) override {
     return message_facts{1, key == wants_key::yes ? 1 + offset.value % simulated_keys : 0};

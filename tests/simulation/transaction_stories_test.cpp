@@ -210,13 +210,57 @@ TEST_CASE_METHOD(transaction_story, "an operator can only roll back all of a run
 
 TEST_CASE_METHOD(transaction_story, "a part that may have lost something refuses its seal") {
   prepare_kafka();
-  SECTION("a forced leader") { cluster.force(output.id, output.follower.at().index); }
-  SECTION("a deleted group") { remove_group(offset_group); }
-  SECTION("a deleted topic") { input.is_deleted = true; }
+  cluster.force(output.id, output.follower.at().index);
   cluster.pass(long_while);
   CHECK(code_of(call(kind::end)) == ec::already_decided);
   CHECK(final_state() == state::rolled_back);
   CHECK_FALSE(position_of(input.follower.groups(), offset_group).offset);
+}
+
+TEST_CASE_METHOD(transaction_story, "a deletion before the seal does not stop the other parts") {
+  prepare_kafka();
+  SECTION("of the group") { remove_group(offset_group); }
+  SECTION("of the topic") { input.is_deleted = true; }
+  cluster.pass(long_while);
+  CHECK(must(kind::end).state == state::committed);
+  cluster.pass(long_while);
+  CHECK(output_state() == state::committed);
+  CHECK_FALSE(position_of(input.follower.groups(), offset_group).offset);
+}
+
+TEST_CASE_METHOD(transaction_story, "a later commit wins over a held position") {
+  prepare_kafka();
+  input.loses_ends_until = milliseconds::max();
+  must(kind::end);
+  std::optional<ec> committed;
+  input.leader->served()
+      .offsets(cluster.now())
+      .handle({offset_request::kind::commit, offset_group, {2}},
+              [&committed](const result<offset_result>& told) { committed = code_of(told); });
+  SECTION("under a new leader") {
+    cluster.pass(long_while);
+    replace_input_leader();
+    input.loses_ends_until = {};
+  }
+  SECTION("before the commit is applied") {
+    input.loses_ends_until = {};
+    must(kind::end_part, input.id);
+  }
+  CHECK(final_state() == state::committed);
+  CHECK(committed == ec::none);
+  CHECK(position_of(input.follower.groups(), offset_group).offset == message_offset{2});
+}
+
+TEST_CASE_METHOD(transaction_story, "a producer that has timed out is still fenced by the next") {
+  prepare_kafka();
+  cluster.pass(2 * request.timeout);
+  const auto slow = std::exchange(request.producer, {});
+  must(kind::open_name);
+  request.producer = slow;
+  request.commits = false;
+  request.raises_epoch = true;
+  CHECK(code_of(call(kind::end)) == ec::fenced);
+  CHECK(code_of(call(kind::open_name)) == ec::fenced);
 }
 
 TEST_CASE_METHOD(transaction_story, "a hold behind the deletion of its group is no vote") {
@@ -272,7 +316,10 @@ TEST_CASE_METHOD(transaction_story, "a name whose epochs are exhausted gets a ne
   prepare_kafka();
   REQUIRE(request.producer.epoch == granted_epoch_max);
   const auto what = GENERATE(kind::end, kind::open_name);
-  request.raises_epoch = request.commits = what == kind::end;
+  const bool times_out = GENERATE(false, true);
+  cluster.pass(times_out ? 2 * request.timeout : milliseconds{});
+  request.raises_epoch = what == kind::end;
+  request.commits = what == kind::end && !times_out;
   const auto next = must(what).producer;
   CHECK(next == transaction_producer{request.unused_id});
   CHECK(must(what).producer == next);

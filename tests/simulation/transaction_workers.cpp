@@ -312,7 +312,10 @@ auto transaction_workers::run_job(kafka_client& client) -> task<bool> {
     client.sequences.clear();
   }
   // Only a new epoch keeps an unanswered request out of the next transaction.
-  co_return code == ec::none || (client.raises_epoch && retry_can_help(code));
+  const bool has_timed_out = code == ec::fenced && client.generation == generation_;
+  if (has_timed_out && client.raises_epoch)
+    cluster_.saw("producers that go on after a timeout");
+  co_return code == ec::none || (client.raises_epoch && (retry_can_help(code) || has_timed_out));
 }
 
 // ---- The group's owner --------------------------------------------------------------------------

@@ -38,6 +38,9 @@ private:
   [[nodiscard]] bool has_version_0_4() const override {
     return node->has_version(cluster_version_0_4);
   }
+  [[nodiscard]] bool is_removed_user(const std::string& user) const override {
+    return node->is_removed_user(user);
+  }
   [[nodiscard]] std::uint64_t pending_bytes() const override { return node->pending_bytes; }
   [[nodiscard]] std::uint64_t draw() override { return random_(); }
 

@@ -64,7 +64,7 @@ decision_record groups_state::apply(const decision_record& r, const entry& e,
 
 bool groups_state::content::apply(const transaction_step& step, const entry& e,
                                   groups_listener* listener) {
-  if (step.action >= transaction_action::begin) {
+  if (step.action >= transaction_action::begin && step.action <= transaction_action::reset) {
     const bool is_applied = transactions.home().apply(step, e.stamped);
     if (is_applied && step.action == transaction_action::finish) // it waits for no group
       settled_by_all.add(just(step.id.anchor));

@@ -94,7 +94,7 @@ void home_table::decide(home_transaction& row, const transaction_step& step, wal
   name.outcome = row.is_in_doubt ? transaction_state::unknown : row.outcome;
   name.receipts = step.receipts;
   if (step.producer.id != 0) {
-    name.previous = step.cause == decision_cause::client ? name.producer : transaction_producer{};
+    name.previous = step.cause == decision_cause::client ? name.producer : step.name.previous;
     name.producer = step.producer;
   }
   store(std::move(name), now);

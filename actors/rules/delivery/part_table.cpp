@@ -9,7 +9,7 @@ namespace waybill {
 
 namespace {
 
-/// Twice the longest timeout of a transaction. Fixed, because every replica must forget the same.
+/// Far longer than a request is under way. Fixed, because every replica must forget the same.
 constexpr std::chrono::hours late_requests_refused_for{2};
 constexpr std::size_t progress_rows_max = 100'000;
 
@@ -55,11 +55,14 @@ bool part_table::apply(const transaction_step& step, const entry& e) {
   case transaction_action::hold_position:
     return hold_position(step, e);
   case transaction_action::seal:
-    return seal(step.id, e.index);
+    return seal(step, e.index);
   case transaction_action::end:
     return end(step, e.stamped);
   case transaction_action::fence:
     fences_.put(group, {group, std::max(fence_of(group), step.position.number.fence), e.stamped});
+    return true;
+  case transaction_action::supersede:
+    supersede(step.position);
     return true;
   default:
     return false;
@@ -171,12 +174,19 @@ bool part_table::hold_position(const transaction_step& step, const entry& e) {
   return true;
 }
 
-bool part_table::seal(const transaction_id& id, log_index at) {
-  const auto found = parts_.find(id);
+void part_table::supersede(const held_position& later) {
+  for (auto& [id, part] : parts_)
+    if (std::erase_if(part.positions,
+                      [&later](const held_position& each) { return supersedes(later, each); }) > 0)
+      positions_.erase(positions_.find(later.group));
+}
+
+bool part_table::seal(const transaction_step& step, log_index at) {
+  const auto found = parts_.find(step.id);
   if (found == parts_.end())
     return false;
   auto& part = found->second;
-  if (part.sealed == log_index{} && !part.has_lost_group)
+  if (part.sealed == log_index{} && (step.commits || !part.has_lost_group))
     part.sealed = at;
   return part.sealed != log_index{};
 }
@@ -244,6 +254,18 @@ const offset_set& part_table::held_in(std::string_view group) const {
   static const offset_set none;
   const auto found = held_.find(group);
   return found == held_.end() ? none : found->second;
+}
+
+std::vector<position_number> part_table::numbers_held_for(const std::string& group) const {
+  std::vector<position_number> found;
+  if (!holds_position(group))
+    return found;
+  for (const auto& [id, part] : parts_)
+    for (const auto& each : part.positions)
+      if (each.group == group)
+        found.push_back(each.number);
+  std::ranges::sort(found);
+  return found;
 }
 
 std::optional<message_offset> part_table::first_message() const {

@@ -9,6 +9,11 @@
 
 namespace waybill {
 
+/// Of a group's positions the one that was sent last wins, whenever their transactions end.
+[[nodiscard]] inline bool supersedes(const held_position& later, const held_position& held) {
+  return held.group == later.group && held.number < later.number;
+}
+
 class part_table {
 public:
   part_table() = default;
@@ -49,6 +54,8 @@ public:
   [[nodiscard]] bool has_holds(std::string_view group) const {
     return held_.contains(group) || holds_position(group);
   }
+  /// Of the group's held positions, ascending.
+  [[nodiscard]] std::vector<position_number> numbers_held_for(const std::string& group) const;
   /// The lowest message that a part has prepared or holds.
   [[nodiscard]] std::optional<message_offset> first_message() const;
   /// 0: no member has read the group's position lately.
@@ -61,7 +68,8 @@ private:
   bool open(const transaction_step& step, const entry& e);
   bool hold_acks(const transaction_step& step, const entry& e);
   bool hold_position(const transaction_step& step, const entry& e);
-  bool seal(const transaction_id& id, log_index at);
+  void supersede(const held_position& later);
+  bool seal(const transaction_step& step, log_index at);
   bool end(const transaction_step& step, wall_time now);
   void note_progress(const transaction_step& step, wall_time now);
   void forget_old(wall_time now);

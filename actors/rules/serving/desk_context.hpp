@@ -29,6 +29,9 @@ public:
   /// This node's disk is full, or that of a replica without which nothing is committed.
   [[nodiscard]] bool is_disk_full() const;
   [[nodiscard]] bool has_version_0_4() const { return node_.has_version_0_4(); }
+  [[nodiscard]] bool is_removed_user(const std::string& name) const {
+    return node_.is_removed_user(name);
+  }
   /// For a record that every replica will understand.
   [[nodiscard]] purge_scope recorded(purge_scope scope) const {
     return has_version_0_4() ? scope : purge_scope::unrecorded;

@@ -137,6 +137,10 @@ void offset_handler::prepare_hold(const held_position& position, const answer_to
 }
 
 void offset_handler::commit_held(const held_position& position, const std::string& user) {
+  if (std::ranges::any_of(superseding_, [&position](const held_position& later) {
+        return supersedes(later, position);
+      }))
+    return;
   append_commit({offset_request::kind::commit,
                  position.group,
                  position.offset,
@@ -145,6 +149,26 @@ void offset_handler::commit_held(const held_position& position, const std::strin
                  {user},
                  position.leader_epoch},
                 [](const result<void>&) {});
+  if (const auto held = supersedable(position.group);
+      !held.empty() && held.front() < position.number)
+    supersede({.group = position.group, .number = position.number}, [](const result<void>&) {});
+}
+
+std::vector<position_number> offset_handler::supersedable(const std::string& group) const {
+  return context_.has_version_0_4()
+             ? context_.groups().transactions().parts().numbers_held_for(group)
+             : std::vector<position_number>{};
+}
+
+/// It follows the commit, so that no failover drops a held position without its replacement.
+void offset_handler::supersede(const held_position& later, const answer_to<void>& answer) {
+  const transaction_step step{.action = transaction_action::supersede, .position = later};
+  const auto own = superseding_.insert(superseding_.end(), later);
+  context_.append(entry_kind::decision, decision_record{.steps = {step}},
+                  answering([this, own, answer](const result<void>& done) {
+                    superseding_.erase(own);
+                    answer(done);
+                  }));
 }
 
 result<void> offset_handler::check_commit(const std::string& group, std::uint64_t fence) const {
@@ -168,7 +192,15 @@ void offset_handler::commit(const offset_request& request, const answer_to<void>
     return answer(allowed);
   if (const auto loaded = context_.lead().rollbacks().load_from(request.offset); !loaded)
     return answer(loaded.error());
-  append_commit(request, answer);
+  auto held = supersedable(request.group);
+  if (held.empty())
+    return append_commit(request, answer);
+  append_commit(request, [](const result<void>&) {});
+  ++held.back().counter;
+  supersede({.group = request.group, .number = held.back()},
+            [this, group = request.group, fence = request.fence, answer](const result<void>& done) {
+              answer(done ? check_commit(group, fence) : done);
+            });
 }
 
 void offset_handler::append_commit(const offset_request& request, const answer_to<void>& answer) {

@@ -4,6 +4,7 @@
 #include "actors/rules/serving/fetch_history.hpp"
 #include "actors/rules/serving/group_desk.hpp"
 
+#include <list>
 #include <set>
 
 namespace waybill {
@@ -20,7 +21,11 @@ public:
   [[nodiscard]] result<void> check_not_native(const std::string& group) const;
   /// Creates the group as a commit would. Answers when the hold may be appended.
   void prepare_hold(const held_position& position, const answer_to<void>& answer);
-  /// Appends the commit of a position that a transaction has held. Nothing refuses it.
+  [[nodiscard]] bool is_changing(const std::string& group) const {
+    return groups_.is_changing(group);
+  }
+  /// Appends the commit of a position that a transaction has held, unless a later one has been
+  /// committed. Nothing refuses it.
   void commit_held(const held_position& position, const std::string& user);
 
 private:
@@ -28,6 +33,9 @@ private:
   void read_stable(const offset_request& request, const answer_to<void>& answer);
   void append_commit(const offset_request& request, const answer_to<void>& answer);
   void commit(const offset_request& request, const answer_to<void>& answer);
+  /// The numbers of the group's held positions, ascending; none while a replica may lack the step.
+  [[nodiscard]] std::vector<position_number> supersedable(const std::string& group) const;
+  void supersede(const held_position& later, const answer_to<void>& answer);
   void remove(const offset_request& request, const answer_to<void>& answer);
   void detach(const std::string& group, const answer_to<void>& answer);
   [[nodiscard]] result<void> check_commit(const std::string& group, std::uint64_t fence) const;
@@ -37,6 +45,7 @@ private:
   fetch_history& fetches_;
   /// The offsets of the commits that are appended and not applied, by group.
   std::map<std::string, std::multiset<message_offset>> commits_appended_;
+  std::list<held_position> superseding_; ///< steps that are appended and not applied
   /// Groups that `ensure` has created, and that have had no members since. Somebody may have
   /// deleted their position on purpose.
   std::set<std::string> without_members_;

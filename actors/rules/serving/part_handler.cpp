@@ -73,7 +73,11 @@ void part_handler::hold_position(const transaction_request& request, const reply
     return answer(same.error());
   const transaction_step step{
       .action = transaction_action::hold_position, .id = request.id, .position = request.position};
-  const reply held = [this, id = request.id, answer](const result<transaction_response>& done) {
+  const reply held = [this, id = request.id, group = request.position.group,
+                      answer](const result<transaction_response>& done) {
+    // A change of the group's kind that has not seen this hold drops it.
+    if (done && offsets_.is_changing(group))
+      return answer(failure{ec::overloaded, "group \"" + group + "\" is being changed; try again"});
     const auto* const part = table().find(id);
     if (done || done.error().code != ec::already_decided || part == nullptr ||
         part->sealed != log_index{})
@@ -89,17 +93,19 @@ void part_handler::hold_position(const transaction_request& request, const reply
   });
 }
 
-/// A forced leader may lack some of the part's batches.
+/// A forced leader may lack some of the part's batches. A deleted topic or group does not stop the
+/// rest of the transaction, and a topic in the trash gets the outcome in case it is restored.
 void part_handler::seal(const transaction_id& id, const reply& answer) {
   const auto* const part = table().find(id);
   if (part != nullptr && part->sealed != log_index{})
     return answer(transaction_response{.id = id, .index = part->sealed});
-  if (const auto why = context_.closed())
-    return answer(*why);
+  if (const auto why = context_.closed(); why && part == nullptr)
+    return why->code == ec::unknown_topic ? answer(transaction_response{.is_deleted = true})
+                                          : answer(*why);
   if (part != nullptr && part->opened_in < context_.lead().terms().record.forced)
     return answer(not_open());
   sealing_.insert(id);
-  append({.action = transaction_action::seal, .id = id},
+  append({.action = transaction_action::seal, .id = id, .commits = context_.has_version_0_4()},
          [this, id, answer](const result<transaction_response>& sealed) {
            sealing_.erase(id);
            answer(sealed);

@@ -21,6 +21,7 @@ public:
   [[nodiscard]] virtual bool is_disk_full() const = 0;
   /// The cluster has reached `cluster_version_0_4`.
   [[nodiscard]] virtual bool has_version_0_4() const { return true; }
+  [[nodiscard]] virtual bool is_removed_user(const std::string& /*name*/) const { return false; }
   /// Of entries of all partitions that wait for the disk.
   [[nodiscard]] virtual std::uint64_t pending_bytes() const = 0;
   [[nodiscard]] virtual std::uint64_t draw() = 0;

@@ -136,13 +136,12 @@ void transaction_home::begin(const transaction_request& request, const registere
   lead.append_together([&] {
     const auto anchor = lead.log().next_offset();
     lead.append(entry_kind::prepared, 1, anchor_body(request, name));
-    const transaction_step step{
-        .action = transaction_action::begin,
-        .id = {lead.log().last(), lead.terms().partition, anchor},
-        .user = request.user,
-        .parts = request.parts,
-        .timeout = std::min<milliseconds>(request.timeout, transaction_timeout_max),
-        .name = name};
+    const transaction_step step{.action = transaction_action::begin,
+                                .id = {lead.log().last(), lead.terms().partition, anchor},
+                                .user = request.user,
+                                .parts = request.parts,
+                                .timeout = request.timeout,
+                                .name = name};
     append({.steps = {step}}, [this, id = step.id, answer](const result<applied_entry>& outcome) {
       --beginning_;
       answer(outcome ? result<transaction_response>{outcome_of(id)} : outcome.error());
@@ -162,6 +161,8 @@ void transaction_home::decide(transaction_step step, const reply& answer) {
 void transaction_home::roll_back(const transaction_id& id, decision_cause cause,
                                  const reply& answer) {
   transaction_step step{.id = id, .producer = table().find(id)->producer, .cause = cause};
+  if (cause == decision_cause::timeout && step.producer.id != 0 && context_.has_version_0_4())
+    step.name = {.kind = name_kind::producer, .previous = step.producer}; // no other has taken over
   step.producer.epoch.value += step.producer.id != 0 ? 1 : 0;
   decide(std::move(step), answer);
 }
@@ -217,12 +218,9 @@ void transaction_home::call_parts(const std::vector<listed_part>& parts,
     peers_.call(part.partition, request,
                 context_.lead().time().on_answer(
                     [all, part, answer](const result<transaction_response>& told) {
-                      if (told && told->is_deleted)
-                        all->outcome = failure{ec::unknown_topic,
-                                               "the topic \"" + part.topic + "\" was deleted"};
-                      else if (!told && (all->outcome || !retry_can_help(told.error().code)))
+                      if (!told && (all->outcome || !retry_can_help(told.error().code)))
                         all->outcome = told.error();
-                      else if (all->outcome)
+                      else if (told && all->outcome && !told->is_deleted)
                         all->outcome->push_back({part.partition, told->index});
                       if (--all->missing == 0)
                         answer(all->outcome);

@@ -40,7 +40,7 @@ public:
   static constexpr milliseconds parts_awaited_for{2'000};
 
   /// Sends the request to each partition at once. Answers their indexes, or else a failure: one
-  /// that no retry helps with, if there is any.
+  /// that no retry helps with, if there is any. The partitions of deleted topics are left out.
   void call_parts(const std::vector<listed_part>& parts, const transaction_request& request,
                   const answer_to<std::vector<named_entry>>& answer);
   /// For an answer that appends nothing. A leader that has been replaced may know too little.

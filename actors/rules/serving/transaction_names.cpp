@@ -18,8 +18,9 @@ transaction_producer next_producer(const transaction_producer& now, std::uint64_
   return {now.id, {now.epoch.value + 1}};
 }
 
-bool may_use_name(const transaction_request& request, const registered_name& name) {
-  return request.is_administrator || name.user.empty() || name.user == request.user;
+/// A restore or a forced leader has made the home forget its producers.
+bool may_have_forgotten(const leader_terms& terms) {
+  return terms.restored.at != wall_time{} || (terms.is_clustered && terms.record.forced != epoch{});
 }
 
 failure name_is_busy() {
@@ -32,8 +33,8 @@ failure name_is_fenced() {
 }
 
 failure has_no_transaction() {
-  return {ec::already_decided,
-          "the producer has no such transaction running: abort, and begin a new one"};
+  return {ec::already_decided, "the producer has no such transaction running, or it was rolled "
+                               "back: abort, and begin a new one"};
 }
 
 /// The client must not look for another home because a part's leader has changed.
@@ -46,6 +47,15 @@ failure as_homes_failure(const failure& of_part) {
 const home_transaction* transaction_names::undecided_of(const registered_name& name) const {
   return name.last && name.outcome == transaction_state::undecided ? home_.table().find(*name.last)
                                                                    : nullptr;
+}
+
+bool transaction_names::has_owner(const registered_name& name) const {
+  return !name.user.empty() && !context_.is_removed_user(name.user);
+}
+
+bool transaction_names::may_use_name(const transaction_request& request,
+                                     const registered_name& name) const {
+  return request.is_administrator || name.user == request.user || !has_owner(name);
 }
 
 void transaction_names::handle(const transaction_request& request, const reply& answer) {
@@ -75,16 +85,19 @@ std::optional<failure> transaction_names::objection_to(const transaction_request
   const auto& asking = request.producer;
   const bool opens = request.what == request_kind::open_name;
   if (known != nullptr && !may_use_name(request, *known))
-    return failure{ec::not_allowed, "the transactional id belongs to another user: choose another"};
+    return failure{ec::not_allowed, "the transactional id belongs to another user: choose another, "
+                                    "remove that user, or grant manage on " +
+                                        std::string{transactions_topic}};
   if (opens && (known == nullptr || asking.id == 0))
     return std::nullopt;
   if (known != nullptr && asking.id != 0 && asking == known->previous &&
       (opens || request.raises_epoch))
     return std::nullopt;
   // A commit may be a repeat, and after `unknown_producer` clients abort and send everything again.
-  const bool commits = request.what == request_kind::end && request.commits;
+  const bool may_be_committed = request.what == request_kind::end && request.commits &&
+                                may_have_forgotten(context_.lead().terms());
   if (known == nullptr || (!opens && asking.id != known->producer.id))
-    return failure{commits ? ec::fenced : ec::unknown_producer,
+    return failure{may_be_committed ? ec::fenced : ec::unknown_producer,
                    "the transactional id has expired, or its home was "
                    "restored: initialise the producer again"};
   if (asking != known->producer)
@@ -145,7 +158,7 @@ void transaction_names::open(const transaction_request& request, const registere
   connections_.begin_epoch(next, context_.time().steady);
   store({.kind = name_kind::producer,
          .name = request.name,
-         .user = known != nullptr && !known->user.empty() ? known->user : request.user,
+         .user = known != nullptr && has_owner(*known) ? known->user : request.user,
          .producer = next,
          .previous = request.producer,
          .timeout = request.timeout},
@@ -177,9 +190,13 @@ void transaction_names::join(const transaction_request& request, const registere
     return;
   }
   transaction_step step{transaction_action::join, running->id};
-  std::ranges::copy_if(request.parts, std::back_inserter(step.parts), [running](const auto& each) {
-    return std::ranges::count(running->parts, each.partition, &listed_part::partition) == 0;
-  });
+  std::set<partition_id> unlisted;
+  for (const auto& each : request.parts)
+    unlisted.insert(each.partition);
+  for (const auto& each : running->parts)
+    unlisted.erase(each.partition);
+  std::ranges::copy_if(request.parts, std::back_inserter(step.parts),
+                       [&unlisted](const auto& each) { return unlisted.contains(each.partition); });
   if (const auto why = too_many_partitions(running->parts.size() + step.parts.size()))
     return answer(*why);
   if (step.parts.empty())
@@ -225,13 +242,16 @@ void transaction_names::end(const transaction_request& request, const registered
         [this, request, answer, id = running->id](const result<std::vector<named_entry>>& seals) {
           decide(request, id, seals, answer);
         });
-  if (!request.raises_epoch || request.producer != known.producer)
+  // A timeout may have left the name an epoch that no producer can be given.
+  const bool is_raised =
+      request.producer != known.producer && known.producer.epoch <= granted_epoch_max;
+  if (!request.raises_epoch || is_raised)
     return home_.answer_as_leader(answer_to_end(request), answer);
   if (request.commits)
     return home_.answer_as_leader(has_no_transaction(), answer);
   // The client cannot know whether its first batch has begun a transaction, or still will.
   auto next = known;
-  next.previous = known.producer;
+  next.previous = request.producer;
   next.producer = next_producer(known.producer, request.unused_id);
   next.outcome = transaction_state::rolled_back;
   store(next, answer);

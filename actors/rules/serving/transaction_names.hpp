@@ -41,6 +41,10 @@ private:
   [[nodiscard]] result<transaction_response>
   answer_to_end(const transaction_request& request) const;
   [[nodiscard]] transaction_response describe(const transaction_request& request) const;
+  /// A removed user's names go to whoever opens them next.
+  [[nodiscard]] bool has_owner(const registered_name& name) const;
+  [[nodiscard]] bool may_use_name(const transaction_request& request,
+                                  const registered_name& name) const;
   /// Null: the name has none.
   [[nodiscard]] const home_transaction* undecided_of(const registered_name& name) const;
 

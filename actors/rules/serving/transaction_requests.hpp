@@ -7,9 +7,8 @@
 namespace waybill {
 
 inline constexpr std::uint32_t transaction_homes = 8;
-inline constexpr std::size_t transaction_partitions_max = 1'000;
+inline constexpr std::size_t transaction_partitions_max = 100'000;
 inline constexpr std::size_t transactional_id_bytes_max = 512;
-inline constexpr std::chrono::hours transaction_timeout_max{1};
 /// An epoch has 15 bits on the wire, and a timeout needs one more epoch.
 inline constexpr producer_epoch granted_epoch_max{INT16_MAX - 1};
 
@@ -87,7 +86,7 @@ struct transaction_response {
   transaction_producer producer{};
   std::vector<batch_receipt> receipts{};
   bool is_replaced = false; ///< a repeat of the request has taken its key over
-  bool is_deleted = false;  ///< nobody was asked: a record proves that the topic is gone for good
+  bool is_deleted = false;  ///< a record proves the topic deleted, and no part is left of it
   std::vector<described_name> names{};
 };
 

@@ -30,10 +30,6 @@ public:
       throw bad_argument(R"(the body must be {"messages":[…],"acks":[…]}, without other fields)");
     read_messages(c, std::move(messages));
     read_acks(acks);
-    if (request.messages.size() + request.acks.size() > transaction_partitions_max)
-      throw problem{{ec::limit_reached, "a transaction can use at most " +
-                                            std::to_string(transaction_partitions_max) +
-                                            " partitions: split it"}};
     summary.has_key = c.request().headers.contains("idempotency-key");
     if (summary.has_key)
       request.key = to_string(scoped_key(c));
