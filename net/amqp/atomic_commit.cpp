@@ -30,8 +30,9 @@ refusal unknown_outcome(const failure& why) {
 }
 
 atomic_commit::atomic_commit(channel_scope& scope, std::vector<routed_message> messages,
-                             std::vector<frontend::transaction_input> acks)
-    : scope_{scope}, messages_{std::move(messages)}, acks_{std::move(acks)} {
+                             consuming& inputs)
+    : scope_{scope}, inputs_{inputs}, messages_{std::move(messages)},
+      acks_{inputs.uncommitted_acks()} {
   if (std::ranges::any_of(messages_, [](const auto& each) { return each.queue->in_memory; }))
     acks_.clear();
 }
@@ -106,6 +107,13 @@ task<verdict> atomic_commit::run() {
   frontend::transaction_report report;
   for (const auto until = scope_.all.sessions.deadline(); !scope_.incomplete;) {
     report = co_await attempt();
+    bool has_lost_input = false;
+    if (report.state == transaction_state::rolled_back && has_acks())
+      has_lost_input = co_await inputs_.forget_deleted_queues(consuming::suspected::all);
+    if (has_lost_input) {
+      acks_ = inputs_.uncommitted_acks();
+      continue;
+    }
     if (report.why.code != ec::unknown_topic || report.missing_topic.empty() ||
         scope_.all.on().now() >= until)
       break;

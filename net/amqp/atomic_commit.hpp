@@ -2,6 +2,7 @@
 // Source: docs/internals/transactions.md.
 #pragma once
 
+#include "net/amqp/consuming.hpp"
 #include "net/amqp/publishing.hpp"
 #include "net/frontend/transaction_plan.hpp"
 
@@ -9,8 +10,7 @@ namespace waybill::amqp {
 
 class atomic_commit {
 public:
-  atomic_commit(channel_scope& scope, std::vector<routed_message> messages,
-                std::vector<frontend::transaction_input> acks);
+  atomic_commit(channel_scope& scope, std::vector<routed_message> messages, consuming& inputs);
 
   /// False for one batch or one ack alone, and if the cluster has no transactions yet.
   /// @param settlements the number of messages that the transaction settles
@@ -33,6 +33,7 @@ private:
   [[nodiscard]] task<bool> leave_out(std::string topic);
 
   channel_scope& scope_;
+  consuming& inputs_;
   std::vector<routed_message> messages_;
   std::vector<frontend::transaction_input> acks_;
 };

@@ -298,8 +298,9 @@ task<> channel::cancel(basic_cancel what) {
 /// in between doubles work, and loses none.
 task<verdict> channel::commit() {
   co_await drain();
+  (void)co_await consuming_.forget_deleted_queues(consuming::suspected::ended);
   scope_.incomplete.reset();
-  atomic_commit together{scope_, publishing_.commit(), consuming_.uncommitted_acks()};
+  atomic_commit together{scope_, publishing_.commit(), consuming_};
   const bool is_atomic = together.is_needed(consuming_.uncommitted_count());
   if (is_atomic) {
     auto why = co_await together.run();

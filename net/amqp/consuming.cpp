@@ -422,7 +422,8 @@ void consuming::carry_out(const unacked& what, const settlement& as) {
                                    : metrics.requeued);
   // A stream keeps its messages, so a rejection only frees the consumer's prefetch.
   const bool is_of_stream = what.from->terms().queue->terms.is_stream;
-  what.from->settle(what.which, is_of_stream ? settle_kind::ack : as.how, as.reason);
+  const bool is_sent = as.how != settle_kind::hold;
+  what.from->settle(what.which, is_of_stream && is_sent ? settle_kind::ack : as.how, as.reason);
 }
 
 verdict consuming::settle(const basic_settle& what) {

@@ -28,6 +28,11 @@ public:
   /// The transaction's acks of stored queues, for an atomic commit.
   [[nodiscard]] std::vector<frontend::transaction_input> uncommitted_acks() const;
   [[nodiscard]] std::size_t uncommitted_count() const { return uncommitted_.size(); }
+  /// The queues that the coordinator is asked about.
+  enum class suspected : std::uint8_t { ended, all };
+  /// Drops the transaction's settlements of deleted queues, whose messages cannot return.
+  /// @returns whether there were any
+  [[nodiscard]] task<bool> forget_deleted_queues(suspected which);
   /// That commit has succeeded, and `commit` has only the other settlements left.
   void acks_committed();
   void commit();

@@ -35,6 +35,29 @@ std::vector<frontend::transaction_input> consuming::uncommitted_acks() const {
   return inputs;
 }
 
+task<bool> consuming::forget_deleted_queues(suspected which) {
+  auto& all = scope_.all;
+  std::set<subscription_ptr> suspects;
+  for (const auto& [gone, as] : uncommitted_) {
+    const auto& from = gone.mapped().from;
+    const auto& queue = *from->terms().queue;
+    const auto now = all.view()->find_queue(queue.vhost, queue.name);
+    if (!from->is_open() || which == suspected::all ||
+        (queue.is_declared() && !(now && now->id == queue.id && now->stage == queue_stage::ready)))
+      suspects.insert(from);
+  }
+  const auto count = uncommitted_.size();
+  for (const auto& from : suspects) {
+    const bool is_deleted = co_await all.at_home(all.queues.is_gone(from->terms().queue));
+    for (auto& each : std::exchange(uncommitted_, {}))
+      if (is_deleted && each.first.mapped().from == from)
+        carry_out(each.first.mapped(), {settle_kind::hold});
+      else
+        uncommitted_.push_back(std::move(each));
+  }
+  co_return uncommitted_.size() < count;
+}
+
 void consuming::acks_committed() {
   for (auto& each : std::exchange(uncommitted_, {}))
     if (can_be_held(*each.first.mapped().from, each.second.how))
