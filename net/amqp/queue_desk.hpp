@@ -131,7 +131,7 @@ private:
   [[nodiscard]] task<> retire_together(std::vector<queue_ptr> queues,
                                        std::vector<std::string>& gone);
   [[nodiscard]] task<> remove_records(std::vector<queue_ptr> closed);
-  [[nodiscard]] task<> look_after(queue_ptr queue, std::optional<milliseconds> expired);
+  [[nodiscard]] task<> record_later(queue_ptr queue);
 
   // queue_abandoned.cpp
   /// @param unused what it was retired for @returns `not_empty`, or `in_use` if a client has

@@ -170,13 +170,8 @@ task<> queue_desk::retire_together(std::vector<queue_ptr> queues, std::vector<st
     co_await ended.next();
 }
 
-task<> queue_desk::look_after(queue_ptr queue, std::optional<milliseconds> expired) {
-  if (expired) {
-    const close_wish unused{.if_empty = false, .if_unused_for = expired};
-    (void)co_await retire(queue, unused, removal_cause::unused);
-  } else {
-    (void)co_await ensure_record(queue); // the next tick tries again
-  }
+task<> queue_desk::record_later(queue_ptr queue) {
+  (void)co_await ensure_record(queue); // the next tick tries again
 }
 
 void queue_desk::tick() {
@@ -193,12 +188,9 @@ void queue_desk::tick() {
       memory_.close(*before);
     if (!queue || !queue->is_declared() || is_changing || chores_.size() >= changes_at_once)
       continue;
-    const auto& expires = queue->terms.expires;
-    if (expires && each->count({}).unused_for >= *expires)
-      chores_.emplace_back(look_after(queue, expires)).start();
-    else if (each->age() >= recorded_after &&
-             records_.is_unrecorded(queue_key(queue->vhost, queue->name)))
-      chores_.emplace_back(look_after(queue, std::nullopt)).start();
+    if (each->age() >= recorded_after &&
+        records_.is_unrecorded(queue_key(queue->vhost, queue->name)))
+      chores_.emplace_back(record_later(queue)).start();
   }
   memory_gauge_.look(memory_.used_bytes() + largest); // as `memory_queue::add` counts
 }

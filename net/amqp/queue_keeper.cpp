@@ -21,8 +21,8 @@ constexpr milliseconds letters_again{5'000};
 /// A full queue that has just taken dead letters is being consumed. The pause doubles from here.
 constexpr milliseconds letters_again_least{20};
 constexpr milliseconds again_soon{1'000};
-/// A shorter wait does not go by the ticks.
-constexpr milliseconds slept_max{200};
+/// A queue that is in use is looked at after each `expires`, but no more often than this.
+constexpr milliseconds use_checked_every{20};
 
 template <class T>
 std::optional<T> earlier(std::optional<T> a, std::optional<T> b) {
@@ -54,6 +54,8 @@ void queue_keeper::changed(const queue_ptr& queue) {
   const bool is_ready = queue->stage == queue_stage::ready;
   of.due = bridge_.on().now() + (is_ready ? milliseconds{0} : unfinished_for);
   of.new_letters = message_offset{}; // the bell may have rung before the record came
+  if (is_ready && queue->terms.expires)
+    begin_after(queue->topic, of, {});
 }
 
 void queue_keeper::orphaned(const std::string& topic) { look_at(topic, bridge_.on().now()); }
@@ -73,6 +75,10 @@ void queue_keeper::begin(const std::string& topic, charge& of) {
     return;
   of.looking = look_while_due(topic, of);
   of.looking.start();
+}
+
+void queue_keeper::begin_after(const std::string& topic, charge& of, milliseconds wait) {
+  of.timer = bridge_.on().start_timer(wait, [this, topic, &of] { begin(topic, of); });
 }
 
 void queue_keeper::tick() {
@@ -96,18 +102,30 @@ task<> queue_keeper::look_while_due(std::string topic, charge& of) {
       continue;
     const auto wait = std::max(*again, milliseconds{1});
     look_at(topic, bridge_.on().now() + wait);
-    if (of.waiting_letters && wait <= slept_max)
-      co_await bridge_.sleep(wait);
+    if (of.waiting_letters || queue->terms.expires)
+      begin_after(topic, of, *of.due - bridge_.on().now());
   }
 }
 
 // ---- What ---------------------------------------------------------------------------------------
 
-task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of) {
-  if (queue->in_memory) { // it has no leader, so any node removes its record once it has gone
-    const auto found = co_await queues_.find(queue->vhost, queue->name);
+/// It has no leader, so any node removes its record once it has gone.
+task<std::optional<milliseconds>> queue_keeper::look_in_memory(queue_ptr queue) {
+  const auto found = co_await queues_.find(queue->vhost, queue->name);
+  const auto held = queues_.memory().find(*queue);
+  const auto expires = queue->terms.expires;
+  if (!held || !expires)
     co_return found ? return_awaited : again_soon;
-  }
+  if (const auto left = *expires - held->count({}).unused_for; left.count() > 0)
+    co_return std::max(left, use_checked_every);
+  const close_wish unused{.if_empty = false, .if_unused_for = expires};
+  const auto removed = co_await queues_.retire(queue, unused, removal_cause::unused);
+  co_return removed ? use_checked_every : again_soon;
+}
+
+task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of) {
+  if (queue->in_memory)
+    co_return co_await look_in_memory(queue);
   const bool is_owned_here = queue->owner && queue->owner->node == bridge_.node().name();
   if (queue->stage != queue_stage::ready || is_owned_here) {
     const auto found = co_await queues_.find(queue->vhost, queue->name);
@@ -214,7 +232,7 @@ task<std::optional<milliseconds>> queue_keeper::look_at_use(queue_ptr queue) {
     // Clients that were refused during a recovery could not use the queue.
     const auto unused_for = std::min(counted->unused_for, records_.recovered_for());
     if (unused_for < *span)
-      co_return earlier<milliseconds>(for_owner, *span - unused_for);
+      co_return earlier<milliseconds>(for_owner, std::max(*span - unused_for, use_checked_every));
     wish.if_unused_for = span;
     wish.if_one_group = true;
   }

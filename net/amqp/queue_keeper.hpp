@@ -31,14 +31,17 @@ private:
     std::string reason; ///< why the first letter waits, as the alarm says
     letter_forwarder::progress reached =
         std::make_shared<letter_forwarder::progress::element_type>();
+    std::shared_ptr<void> timer; ///< for a look that does not wait for the next tick
     task<> looking;
   };
   void rung(const std::string& topic, message_offset from);
   void look_at(const std::string& topic, milliseconds when);
   void begin(const std::string& topic, charge& of);
+  void begin_after(const std::string& topic, charge& of, milliseconds wait);
   [[nodiscard]] task<> look_while_due(std::string topic, charge& of);
   /// Each answers the time until the next look; none: no look is needed.
   [[nodiscard]] task<std::optional<milliseconds>> look(queue_ptr queue, charge& of);
+  [[nodiscard]] task<std::optional<milliseconds>> look_in_memory(queue_ptr queue);
   [[nodiscard]] task<std::optional<milliseconds>> look_as_leader(queue_ptr queue, charge& of);
   [[nodiscard]] task<std::optional<milliseconds>> look_at_letters(queue_ptr queue, charge& of);
   [[nodiscard]] task<std::optional<milliseconds>> look_at_use(queue_ptr queue);
