@@ -56,6 +56,14 @@ bool escape_hyphen(std::string& pattern, std::size_t near) {
   return false;
 }
 
+/// It also takes an unknown escape, such as `\y`, for its letter. @param near as above
+bool drop_backslash(std::string& pattern, std::size_t near) {
+  const auto at = near == 0 ? std::string::npos : pattern.rfind('\\', near - 1);
+  if (at != std::string::npos)
+    pattern.erase(at, 1);
+  return at != std::string::npos;
+}
+
 } // namespace
 
 name_pattern compile_pattern(std::string_view pattern, letter_case letters) {
@@ -68,7 +76,8 @@ name_pattern compile_pattern(std::string_view pattern, letter_case letters) {
                                          options, &error, &offset, nullptr))
       return [compiled = std::shared_ptr<pcre2_code>{code, pcre2_code_free}](
                  const std::string& name) { return match_name(compiled.get(), name); };
-    if (error != PCRE2_ERROR_CLASS_INVALID_RANGE || !escape_hyphen(text, offset))
+    if (!(error == PCRE2_ERROR_CLASS_INVALID_RANGE && escape_hyphen(text, offset)) &&
+        !(error == PCRE2_ERROR_UNKNOWN_ESCAPE && drop_backslash(text, offset)))
       break;
   }
   return nullptr;

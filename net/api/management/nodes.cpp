@@ -133,9 +133,13 @@ reply check_port(const request& asked) {
 
 reply check_protocol(const request& asked) {
   const auto& given = *asked.name;
-  const auto wanted = given == "amqp091" || given == "amqp0-9-1" ? "amqp"
-                      : given == "amqps"                         ? "amqp/ssl"
-                                                                 : given;
+  static const std::map<std::string, std::string> aliases{
+      {"amqp091", "amqp"},   {"amqp0-9-1", "amqp"},  {"amqp0.9.1", "amqp"},
+      {"amqps", "amqp/ssl"}, {"management", "http"}, {"ui", "http"}};
+  auto wanted = given;
+  std::ranges::transform(wanted, wanted.begin(), [](unsigned char c) { return std::tolower(c); });
+  if (const auto alias = aliases.find(wanted); alias != aliases.end())
+    wanted = alias->second;
   auto protocols = json::array();
   for (const auto& [each, port] : asked.node.listeners) {
     if (each == wanted)

@@ -178,8 +178,9 @@ http::answer in_rabbitmq_form(http::answer made) {
   else if (made.status == 409 || made.status == 422)
     made.status = 400;
   const auto told = parse_json(made.body.view());
-  made.body = shared_bytes{
-      json_line(json{{"error", error_word(made.status)}, {"reason", told.at("detail")}})};
+  const std::string reason = told.at("detail");
+  const auto word = reason == "page_out_of_range" ? reason : error_word(made.status);
+  made.body = shared_bytes{json_line(json{{"error", word}, {"reason", reason}})};
   made.type = "application/json";
   return made;
 }
