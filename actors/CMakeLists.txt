@@ -59,7 +59,8 @@ target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_re
 # A node's replica of the cluster's metadata, and its recovery.
 add_library(waybill_metadata_rules STATIC
   rules/metadata/marker.cpp rules/metadata/replica.cpp rules/metadata/replica_lines.cpp
-  rules/metadata/replica_repairs.cpp rules/metadata/sync.cpp)
+  rules/metadata/replica_repairs.cpp rules/metadata/sync.cpp
+  rules/metadata/lease.cpp rules/metadata/propagation.cpp rules/metadata/served_records.cpp)
 target_link_libraries(waybill_metadata_rules PUBLIC waybill_nouns)
 
 # Log shipping and the archive's format, for the node and the command line: no CAF, no I/O.
@@ -98,7 +99,7 @@ add_library(waybill_actors STATIC
   coordination/zookeeper_closing.cpp coordination/zookeeper_coordinator.cpp
   coordination/zookeeper_followers.cpp coordination/zookeeper_requests.cpp
   coordination/zookeeper_session.cpp
-  metadata/metadata_actor.cpp metadata/metadata_steps.cpp metadata/subscribers.cpp
+  metadata/lease_host.cpp metadata/metadata_actor.cpp metadata/metadata_steps.cpp metadata/subscribers.cpp
   links/far_actors.cpp links/link.cpp links/link_hub.cpp links/link_stream.cpp links/link_terms.cpp
   links/types_between_nodes.cpp
   node/alarm_desk.cpp node/alarm_log.cpp node/audit_walks.cpp node/browse_outcomes.cpp

@@ -71,6 +71,15 @@ struct node_context {
   std::atomic<std::size_t> handing_over{0};
   /// Whether the coordinator has a session for this process; kept by the partition supervisor.
   std::atomic<bool> coordinator_up{true};
+  /// The end of the node's lease on its users and AMQP records, by the steady clock; kept by the
+  /// metadata actor.
+  std::atomic<milliseconds> serves_until{milliseconds::max()};
+  /// Whether the node has every change of those that any node has answered.
+  [[nodiscard]] bool is_up_to_date() const {
+    const auto until = serves_until.load();
+    return until == milliseconds::max() ||
+           std::chrono::steady_clock::now().time_since_epoch() < until;
+  }
   using rack_map = std::map<std::string, std::string>; ///< by node
   /// Of all nodes that this process has seen, also those that are down now; kept likewise.
   std::atomic<std::shared_ptr<const rack_map>> racks{std::make_shared<const rack_map>()};

@@ -19,6 +19,8 @@ public:
   struct link {
     std::function<bool()> is_up;
     std::function<void(std::string)> send;
+    /// For the other node's metadata actor. Empty: the link's version has no leases.
+    std::function<void(std::string)> send_lease{};
   };
   struct peer {
     process_id process{};

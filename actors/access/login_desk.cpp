@@ -2,6 +2,7 @@
 // logins.
 #include "actors/access/login_desk.hpp"
 
+#include "actors/metadata/metadata_client.hpp"
 #include "actors/rules/alarms/certificate_ends.hpp"
 #include "tls/certificate.hpp"
 
@@ -85,20 +86,25 @@ bool login_desk::admit_at_once(const attempt& what, const login_verdict& verdict
   if (const auto* asked = std::get_if<check_password>(&verdict);
       asked && is_remembered(what, *asked))
     who = &asked->then;
-  if (who)
-    admit(what, *who);
-  return who != nullptr;
+  if (who == nullptr || !users_.serves(*who))
+    return false;
+  admit(what, *who);
+  return true;
 }
 
 void login_desk::judge_again(const attempt& what) {
   const auto verdict = judge(what);
   if (admit_at_once(what, verdict))
     return;
+  if (!users_.is_up_to_date())
+    return what.then(put_off(node_outdated().detail));
   if (!users_.knows_users())
     return what.then(put_off("this node has not loaded the users yet, because it cannot reach the "
                              "coordinator; try again"));
   if (const auto* why = std::get_if<login_refused>(&verdict))
     return refuse(what, *why);
+  if (const auto* const who = std::get_if<identity>(&verdict)) // the lease has just come
+    return admit(what, *who);
   const auto& asked = std::get<check_password>(verdict);
   // By the claimed name: unknown names that shared a check would be answered sooner than users.
   const auto key = mark_of(what.given, asked.hash) + what.claim.user;

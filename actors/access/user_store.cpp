@@ -48,7 +48,7 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
   bool is_listed = false;
   std::atomic<bool> is_up{false}, is_confirmed{false}, is_stopped{false};
 
-  job_queue listings{2}, writes{changes_waiting_max};
+  job_queue listings{2}, writes{changes_waiting_max}, answers;
 
   [[nodiscard]] table_ptr now() const {
     const std::lock_guard lock{guard};
@@ -95,7 +95,10 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
       const std::lock_guard lock{guard};
       waiting.swap(catching_up);
     }
-    (void)flush(listing_patience);
+    if (node->is_up_to_date())
+      (void)flush(listing_patience);
+    else
+      (void)ask({.what = request_kind::lease, .timeout = writing_patience});
     for (const auto& then : waiting)
       then();
     std::this_thread::sleep_for(listing_rest);
@@ -120,6 +123,18 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
         return {};
     }
     return failure{ec::overloaded, "the user is being changed by another request; try again"};
+  }
+
+  /// Later changes do not wait for it, so a silent node delays each by one lease at most.
+  template <class T>
+  void answer_everywhere(result<T> made, const std::function<void(result<T>)>& then) {
+    if (!made || is_stopped)
+      return then(std::move(made));
+    metadata->ask({request_kind::propagate},
+                  [whose = weak_from_this(), made, then](const result<versioned_record>& held) {
+                    if (const auto self = whose.lock())
+                      self->answers.run([made, then, held] { then(held ? made : held.error()); });
+                  });
   }
 
   result<user> change(const user_change& what, const secret& token) {
@@ -205,12 +220,19 @@ void user_store::stop() {
     look();
   impl_->listings.stop();
   impl_->writes.stop();
+  impl_->answers.stop();
   impl_->metadata.reset();
   impl_->catching_up.clear();
 }
 
 table_ptr user_store::table() const { return impl_->now(); }
 openness user_store::how() const noexcept { return impl_->how; }
+
+bool user_store::is_up_to_date() const { return impl_->node->is_up_to_date(); }
+
+bool user_store::serves(const identity& who) const {
+  return who.by == identity::kind::owner || is_up_to_date();
+}
 
 bool user_store::knows_users() const {
   const std::lock_guard lock{impl_->guard};
@@ -219,7 +241,7 @@ bool user_store::knows_users() const {
 
 void user_store::catch_up(std::function<void()> then) {
   // A single node is its own coordinator, and has a change in its table before it answers.
-  if (!impl_->node->cluster.is_clustered || !impl_->is_up)
+  if (!impl_->node->cluster.is_clustered || (!impl_->is_up && is_up_to_date()))
     return then();
   const std::lock_guard lock{impl_->guard};
   if (!impl_->catching_up.empty() ||
@@ -229,8 +251,13 @@ void user_store::catch_up(std::function<void()> then) {
 
 void user_store::change(user_change what, std::function<void(result<user>)> then,
                         const secret& token) {
-  if (!impl_->writes.add(
-          [i = impl_.get(), what = std::move(what), then, token] { then(i->change(what, token)); }))
+  const auto job = [i = impl_.get(), what = std::move(what), then, token] {
+    if (what.seen.empty())
+      i->answer_everywhere(i->change(what, token), then);
+    else
+      then(i->change(what, token));
+  };
+  if (!impl_->writes.add(job))
     then(too_many_changes());
 }
 
@@ -239,9 +266,10 @@ void user_store::ban(std::string node, bool is_banned, std::function<void(result
     return then(
         failure{ec::bad_name, "a node name must be 1 to 128 characters of a-z A-Z 0-9 . _ -"});
   const auto job = [i = impl_.get(), key = std::string{ban_prefix} + node, is_banned, then] {
-    then(i->write(key, [&](std::uint64_t stored) -> result<std::string> {
+    const auto written = i->write(key, [&](std::uint64_t stored) -> result<std::string> {
       return to_text(node_ban{serial_after(stored, tls::time_now()), is_banned});
-    }));
+    });
+    i->answer_everywhere(written, then);
   };
   if (!impl_->writes.add(job))
     then(too_many_changes());

@@ -39,12 +39,16 @@ public:
   /// Whether the table has ever come from the coordinator. A node that is new to a cluster has no
   /// table.
   [[nodiscard]] bool knows_users() const;
+  /// Whether the table has every change that any node has answered.
+  [[nodiscard]] bool is_up_to_date() const;
+  /// Otherwise only the node's owner is served, who needs no record.
+  [[nodiscard]] bool serves(const identity& who) const;
   /// Calls back when the table has the coordinator's records of this moment, or after about a
   /// second in any case. Needed because a refusal is final, and a record may be newer than the
-  /// table.
+  /// table. A node without a lease first waits a moment for one.
   void catch_up(std::function<void()> then);
 
-  /// Answers once the coordinator and this node's table have the change.
+  /// Answers once the change holds on every node. The use of a token waits for no other node.
   /// @param token one of the user, which gets its SCRAM verifiers; or empty
   /// @errors as `changed`; `overloaded`, `timed_out`: the coordinator has not confirmed the change
   void change(user_change what, std::function<void(result<user>)> then, const secret& token = {});

@@ -158,6 +158,11 @@ void registered_connection::set_controls(connection_controls controls) {
   own.controls = std::move(controls);
 }
 
+void registered_connection::set_login(std::string login) {
+  const std::lock_guard lock{registry_->guard_};
+  registry_->entries_.at(id_).info.login = std::move(login);
+}
+
 void registered_connection::set_amqp(amqp_connection_info amqp) {
   amqp.channel_count = static_cast<std::uint32_t>(amqp.channels.size());
   const std::lock_guard lock{registry_->guard_};

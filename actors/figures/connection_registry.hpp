@@ -82,6 +82,7 @@ public:
   registered_connection& operator=(const registered_connection&) = delete;
 
   void set_controls(connection_controls controls);
+  void set_login(std::string login);
   /// Sets `channel_count`.
   void set_amqp(amqp_connection_info amqp);
   /// @param key chosen by the caller @param consumer its topic, group, name and prefetch

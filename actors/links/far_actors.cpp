@@ -263,6 +263,11 @@ bool is_reached(const caf::strong_actor_ptr& who) {
   return who && (!far || !far->over().has_ended());
 }
 
+std::uint32_t link_version_to(const caf::strong_actor_ptr& who) {
+  const auto* const far = dynamic_cast<const far_actor*>(who->get());
+  return far != nullptr ? far->over().version() : UINT32_MAX;
+}
+
 // ---- Inwards ------------------------------------------------------------------------------------
 
 caf::strong_actor_ptr far_actors::make_proxy(caf::node_id node, caf::actor_id number) {

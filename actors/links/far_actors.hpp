@@ -145,5 +145,7 @@ private:
 /// Whether the line to this actor is still there. An actor of this node is always reached. Any
 /// thread.
 [[nodiscard]] bool is_reached(const caf::strong_actor_ptr& who);
+/// The version of the line to this actor. Any thread.
+[[nodiscard]] std::uint32_t link_version_to(const caf::strong_actor_ptr& who);
 
 } // namespace waybill

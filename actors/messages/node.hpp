@@ -23,7 +23,9 @@ using peer_relay_actor = caf::typed_actor<
     // Its node and process, after a new link. The first is answered with the second.
     caf::reacts_to<atom::join, std::string, std::uint64_t>,
     caf::reacts_to<atom::announce, std::string, std::uint64_t>,
-    caf::reacts_to<atom::deliver, std::string>>;
+    caf::reacts_to<atom::deliver, std::string>,
+    // For the metadata actor. Only over links of cluster version 12.
+    caf::reacts_to<atom::changed, std::string>>;
 
 /// LINK SUPERVISOR: a node's door to the others, and its links to them; known by
 /// `node.actor-listen`.

@@ -3,6 +3,7 @@
 
 #include "actors/metadata/metadata_state.hpp"
 #include "actors/metadata/rows.hpp"
+#include "storage/model/assert.hpp"
 
 namespace waybill {
 
@@ -28,6 +29,8 @@ metadata_state::metadata_state(metadata_actor::pointer self, context_ptr node, m
       pause_line_{std::move(start.pause_line)}, subscribers_{[this](const std::string& prefix) {
         return listing(prefix);
       }},
+      leases_{
+          self, node_, {rules_, subscribers_, [this] { renew_lease(); }, [this] { publish(); }}},
       routes_lost_{alarms_of(*self), "amqp-routes-lost", node_->node, alarm_level::critical},
       unconfirmed_{alarms_of(*self), "metadata-unconfirmed", node_->node, alarm_level::warning} {
   for (const auto& each : metadata::all_rows())
@@ -107,6 +110,7 @@ void metadata_state::interrupt() {
   ++interruptions_;
   is_repaired_ = false;
   rules_.interrupt();
+  leases_.interrupt();
   for (auto* const list : {&unstored_, &storing_})
     for (const auto& each : std::exchange(*list, {}))
       each->answer(failure{ec::timed_out, "the coordinator has not confirmed the change"});
@@ -114,7 +118,9 @@ void metadata_state::interrupt() {
 
 void metadata_state::session(coordinator_session now) {
   is_up_ = now == coordinator_session::up;
-  if (!is_up_)
+  if (is_up_)
+    leases_.connect();
+  else
     interrupt();
   for (const auto& [address, who] : followers_)
     self_->send(who, atom::session_v, now);
@@ -150,7 +156,9 @@ void metadata_state::changed(const std::string& prefix, versioned_list changes) 
 
 void metadata_state::note_running() {
   auto found = metadata::running_peers::none;
-  for (const auto& [key, each] : relayed_.list(std::string{node_prefix}).value_or(versioned_list{}))
+  const auto running = relayed_.list(std::string{node_prefix}).value_or(versioned_list{});
+  leases_.set_running(running);
+  for (const auto& [key, each] : running)
     if (const auto record = parse_node_record(each.value); record && key != node_key(node_->node))
       found = metadata::running_peers::some;
   rules_.set_running(found);
@@ -177,11 +185,21 @@ std::optional<versioned_list> metadata_state::listing(const std::string& prefix)
 /// A pause of discards ends only after the changes that come with its end.
 void metadata_state::publish(versioned_list changes) {
   const auto now = status();
-  for (auto& each : to_versioned(records().take_news()))
+  for (auto& each : to_versioned(leases_.take_news()))
     changes.push_back(std::move(each));
   subscribers_.send(changes, now);
   if (std::exchange(could_discard_, now.may_discard) != now.may_discard)
     subscribers_.send({{std::string{doubt_key}, {now.may_discard ? 0u : 1u, "1"}}}, now);
+  leases_.work();
+}
+
+/// A user's record from another node goes to the disk at once, as one's own does.
+void metadata_state::receive(const std::string& bytes) {
+  leases_.receive(bytes);
+  if (is_up_ || !has_room())
+    return;
+  if (auto lines = records().take_urgent(); !lines.empty())
+    store(std::move(lines), [] {});
 }
 
 void metadata_state::follow(const record_follower_actor& who, const std::string& prefix) {
@@ -206,6 +224,16 @@ void metadata_state::call(const metadata_call& what) {
     subscribe_to(what.request.key);
     subscribers_.add(what.request.key, what.news);
     return publish();
+  }
+  if (what.resume)
+    return what.resume();
+  if (what.request.what == request_kind::propagate)
+    return leases_.propagate(what.then);
+  if (what.request.what == request_kind::lease)
+    return leases_.await_lease(what.then);
+  if (what.request.what == request_kind::resign) {
+    leases_.resign();
+    return what.then(versioned_record{});
   }
   if (is_up_)
     return ask(what.request, what.then);
@@ -242,7 +270,8 @@ void metadata_state::run(const request_ptr& open) {
         [open](const result<void>& flushed) {
           open->answer(flushed ? result<versioned_record>{versioned_record{}} : flushed.error());
         });
-  case request_kind::store:
+  default:
+    WAYBILL_ASSERT(request.what == request_kind::store);
     unstored_.push_back(open);
     return begin_step();
   }
@@ -321,6 +350,7 @@ serve_metadata(metadata_actor::stateful_pointer<state_holder<metadata_state>> se
       },
       [&state](atom::session, coordinator_session now) { state.session(now); },
       [&state](const metadata_call_ptr& what) { state.call(*what); },
+      [&state](atom::deliver, const std::string& bytes) { state.receive(bytes); },
       [&state](atom::tick) { state.tick(); },
       [&state](atom::replay) { state.begin_step(); },
   };
@@ -331,6 +361,8 @@ serve_metadata(metadata_actor::stateful_pointer<state_holder<metadata_state>> se
 metadata_actor spawn_metadata_actor(caf::actor_system& system, context_ptr node) {
   const auto start = std::make_shared<metadata_start>(read_metadata(*node));
   node->restored = start->restored;
+  if (node->cluster.is_clustered && node->has_version(cluster_version_0_4))
+    node->serves_until = milliseconds{};
   return system.spawn<caf::detached>(serve_metadata, std::move(node), start);
 }
 

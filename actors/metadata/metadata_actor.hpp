@@ -10,9 +10,10 @@ namespace waybill {
 
 /// From a `metadata_client`: a request, or with `news` a subscription to the prefix `request.key`.
 struct metadata_call {
-  metadata_request request;
+  metadata_request request{};
   metadata_client::answer_handler then{};
   metadata_client::news_handler news{};
+  std::function<void()> resume{}; ///< instead, from the actor itself by way of another thread
 };
 using metadata_call_ptr = std::shared_ptr<const metadata_call>;
 
@@ -30,6 +31,8 @@ namespace waybill {
 /// - `get` of a topic's evidence also answers from the replica.
 using metadata_actor = coordinator_actor::extend_with<record_follower_actor>::extend<
     caf::reacts_to<metadata_call_ptr>,
+    // From another node's, by way of the peer relay.
+    caf::reacts_to<atom::deliver, std::string>,
     // To itself: now and then, and to begin a step.
     caf::reacts_to<atom::tick>, caf::reacts_to<atom::replay>>;
 

@@ -24,10 +24,20 @@ struct metadata_status : metadata::sync_status {
   friend bool operator==(const metadata_status&, const metadata_status&) = default;
 };
 
+/// The refusal of a node without a lease.
+[[nodiscard]] inline failure node_outdated() {
+  return {ec::unreachable,
+          "this node reaches neither ZooKeeper nor most other nodes, so its users and routes may "
+          "be outdated; try another node",
+          request_effect::not_applied};
+}
+
 struct metadata_news {
   versioned_list records; ///< new, changed, or gone (version 0); none: only the status has changed
   bool is_listed = false; ///< this or earlier news has named all records
   metadata_status status;
+  /// The news counts as applied when the last copy of this is gone.
+  std::shared_ptr<const void> unapplied{};
 };
 
 struct metadata_request {
@@ -35,7 +45,11 @@ struct metadata_request {
     get,
     put,
     flush, ///< answers when the subscribers of the prefix `key` have all that was written before
-    store  ///< answers when what they have outlasts a loss of the coordinator's data
+    store, ///< answers when what they have outlasts a loss of the coordinator's data
+    // These need no coordinator, and have their own timeouts.
+    propagate, ///< answers when every node that serves has this node's users and AMQP records
+    lease,     ///< answers when this node serves; `unreachable`: that has taken too long
+    resign     ///< this node serves no more
   };
   kind what = kind::get;
   std::string key{};
@@ -54,7 +68,7 @@ public:
 
   /// Lasts as long as the node.
   void subscribe(std::string_view prefix, news_handler handler) const;
-  /// `flush` and `store` answer an empty record.
+  /// Only `get` and `put` answer a record.
   /// @errors `unreachable`, at once: the coordinator is away; `timed_out`; `stopping`
   void ask(metadata_request request, answer_handler then) const;
 

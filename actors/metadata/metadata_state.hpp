@@ -2,6 +2,7 @@
 // the steps of its rules (metadata_steps.cpp).
 #pragma once
 
+#include "actors/metadata/lease_host.hpp"
 #include "actors/metadata/metadata_actor.hpp"
 #include "actors/metadata/subscribers.hpp"
 #include "actors/partition/actor_hosts.hpp"
@@ -42,6 +43,9 @@ public:
   /// As long as the ZooKeeper coordinator lets a request wait.
   [[nodiscard]] milliseconds request_timeout() const { return step_timeout() * 2 / 3; }
 
+  /// From another node.
+  void receive(const std::string& bytes);
+
   /// Begins a step, unless one is under way.
   void begin_step();
 
@@ -70,7 +74,10 @@ private:
 
   // ---- metadata_steps.cpp
   [[nodiscard]] bool has_work() const;
-  void decide();
+  /// @param then gets none if the flush has failed, or the session has broken
+  void flush_all(std::function<void(const std::optional<lease_host::flush>&)> then);
+  void renew_lease();
+  void decide(const lease_host::flush& after);
   void send_requests(const std::shared_ptr<metadata::sync_requests>& all, std::size_t from);
   void store_step(std::vector<request_ptr> waiting);
   void end_step(bool goes_on);
@@ -84,6 +91,7 @@ private:
   const milliseconds paused_until_; ///< automatic discards, after a restore
   metadata::stored_lines pause_line_;
   metadata_subscribers subscribers_;
+  lease_host leases_;
   relayed_records relayed_;
   std::map<caf::actor_addr, record_follower_actor> followers_; ///< they hear of the session
   std::map<std::string, std::string> announced_;

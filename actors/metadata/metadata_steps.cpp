@@ -121,32 +121,52 @@ bool metadata_state::has_room() const {
   return node_->data->has_room_for_records(is_clustered() ? replica_room_bytes : 0);
 }
 
+void metadata_state::flush_all(std::function<void(const std::optional<lease_host::flush>&)> then) {
+  std::string prefixes;
+  for (const auto& each : metadata::all_rows())
+    prefixes.append(each.prefix).push_back(' ');
+  when_answered<void>(
+      self_->request(coordinator_, step_timeout(), atom::flush_v, prefixes.append(node_prefix)),
+      [this, which = leases_.begin_flush(), began_in = interruptions_,
+       then = std::move(then)](const result<void>& flushed) {
+        then(flushed && interruptions_ == began_in ? std::optional{which} : std::nullopt);
+      });
+}
+
+/// Apart from the steps, so that it waits for no marker and no disk.
+void metadata_state::renew_lease() {
+  flush_all([this](const std::optional<lease_host::flush>& done) {
+    if (done && is_listed_)
+      leases_.end_flush(*done);
+    leases_.flush_is_over();
+    leases_.work();
+  });
+}
+
 void metadata_state::begin_step() {
   is_step_due_ = false;
   if (!is_up_ || !coordinator_ || std::exchange(is_stepping_, true))
     return;
   step_began_in_ = interruptions_;
   storing_ = std::exchange(unstored_, {});
-  std::string prefixes;
-  for (const auto& each : metadata::all_rows())
-    prefixes.append(each.prefix).push_back(' ');
   rules_.begin_step();
-  when_answered<void>(
-      self_->request(coordinator_, step_timeout(), atom::flush_v, prefixes.append(node_prefix)),
-      [this](const result<void>& flushed) {
-        if (flushed && interruptions_ == step_began_in_)
-          decide();
-        else
-          end_step(false);
-      });
+  flush_all([this](const std::optional<lease_host::flush>& done) {
+    if (done)
+      decide(*done);
+    else
+      end_step(false);
+  });
 }
 
-void metadata_state::decide() {
+void metadata_state::decide(const lease_host::flush& after) {
   const auto now = now_of(*self_);
   const auto all = std::make_shared<metadata::sync_requests>(rules_.decide({now.steady, now.wall}));
   is_listed_ = is_listed_ || all->reads.empty();
   is_repaired_ = is_repaired_ || !records().has_disputes();
   publish();
+  if (is_listed_)
+    leases_.end_flush(after);
+  leases_.work();
   if (is_repaired_ || !is_clustered())
     for (const auto& each : std::exchange(held_, {}))
       run(each);

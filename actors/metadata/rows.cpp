@@ -91,7 +91,10 @@ record_facts member_facts(std::string_view key, std::string_view text) {
   const auto r = parse_membership_record(text);
   if (!r)
     return {};
-  return {id_of_name(key), {0, r->revision}, r->state != membership::active};
+  return {.id = id_of_name(key),
+          .rank = {0, r->revision},
+          .is_final = r->state != membership::active,
+          .is_removed = r->state == membership::removed};
 }
 
 record_facts backup_facts(std::string_view key, std::string_view text) {
@@ -207,6 +210,7 @@ constexpr std::array rows{
     row{.prefix = security_prefix,
         .facts = user_facts,
         .merge = merge_users,
+        .needs_lease = true,
         .store_prefix = "",
         .layout = line_layout::versioned},
     row{.prefix = cluster_prefix, .facts = version_facts, .merge = merge_versions},
@@ -230,6 +234,7 @@ constexpr std::array rows{
         .note_standby = note_standby_of_policy,
         .relink = relink_binding,
         .is_frozen_in_recovery = true,
+        .needs_lease = true,
         .store_prefix = "known-amqp/"},
 };
 

@@ -24,9 +24,27 @@ void metadata_subscribers::send(const versioned_list& changes, const metadata_st
     }
     const bool is_first_list = std::exchange(each.is_listed, news.is_listed) != news.is_listed;
     const bool has_new_status = std::exchange(each.status, status) != status && !each.owner;
+    if (!news.records.empty()) {
+      const auto waiting = std::make_shared<waiters>();
+      each.unapplied = waiting;
+      news.unapplied = waiting;
+    }
     if (is_first_list || has_new_status || !news.records.empty())
       each.handler(std::move(news));
   }
+}
+
+void metadata_subscribers::when_applied(const std::function<void()>& at_once,
+                                        std::function<void()> later) {
+  std::vector<std::shared_ptr<waiters>> busy;
+  for (const auto& each : all_)
+    if (auto found = each.unapplied.lock())
+      busy.push_back(std::move(found));
+  if (busy.empty())
+    return at_once();
+  const std::shared_ptr<void> waiter{nullptr, [later = std::move(later)](void*) { later(); }};
+  for (const auto& each : busy)
+    each->push_back(waiter);
 }
 
 versioned_list relayed_records::take_listing(const std::string& prefix, versioned_list all) {

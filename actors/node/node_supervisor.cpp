@@ -217,6 +217,7 @@ struct node_supervisor_state {
   }
 
   void stop_leaders() {
+    metadata_client{self->system()}.ask({metadata_request::kind::resign}, [](const auto&) {});
     const auto partitions =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
     self->request(partitions, stop_patience, atom::stop_v)

@@ -27,6 +27,11 @@ struct peer_relay_state {
           const lent_thread here{bytes.size()}; // it writes to the link, and wakes no thread
           caf::send_as(own, other, atom::deliver_v, std::move(bytes));
         }};
+    if (link_version_to(caf::actor_cast<caf::strong_actor_ptr>(other)) >= cluster_version_0_4)
+      made.send_lease = [own = peer_relay_actor{self}, other](std::string bytes) {
+        const lent_thread here{bytes.size()};
+        caf::send_as(own, other, atom::changed_v, std::move(bytes));
+      };
     node->peers->update(
         peer, {process, false, std::make_shared<const peer_board::link>(std::move(made))});
   }
@@ -52,6 +57,10 @@ peer_relay(peer_relay_actor::stateful_pointer<peer_relay_state> self, context_pt
         auto answer = state.node->peers->receive(bytes);
         if (const auto other = state.sender(); other && !answer.empty())
           state.self->send(other, atom::deliver_v, std::move(answer));
+      },
+      [self](atom::changed, std::string& bytes) {
+        if (const auto to = find_role<caf::actor>(self->system(), role::metadata))
+          caf::anon_send(to, atom::deliver_v, std::move(bytes));
       },
   };
 }

@@ -155,6 +155,8 @@ struct front_state : std::enable_shared_from_this<front_state> {
 
   answer ready() {
     const std::lock_guard lock{guard};
+    if (now == phase::serving && !node->is_up_to_date())
+      return text(503, "The node reaches neither ZooKeeper nor most other nodes.\n");
     return text(now == phase::serving ? 200 : 503, standing());
   }
 

@@ -125,6 +125,19 @@ task<freshness> catalog::catch_up(read_mark when) {
   co_return co_await flush(when);
 }
 
+task<> catalog::await_lease() {
+  const metadata_request request{request_kind::lease};
+  (void)co_await metadata_.ask(request);
+}
+
+task<result<void>> catalog::propagate() {
+  const metadata_request request{request_kind::propagate};
+  result<versioned_record> held = versioned_record{};
+  if (is_clustered())
+    held = co_await metadata_.ask(request);
+  co_return held ? result<void>{} : held.error();
+}
+
 // ---- Reading and writing ------------------------------------------------------------------------
 
 pending<result<versioned_record>> catalog::get(std::string key) {

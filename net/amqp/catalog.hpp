@@ -78,6 +78,8 @@ public:
   // ---- Any loop
   [[nodiscard]] locked_view lock_view() const { return locked_view{*this}; }
   [[nodiscard]] read_mark mark() const { return read_mark{begun_}; }
+  /// Whether the view has every change that any node has answered. Otherwise nothing is routed.
+  [[nodiscard]] bool is_up_to_date() const { return bridge_.node().access.users->is_up_to_date(); }
   /// It speaks of a view that is locked now, or read later.
   [[nodiscard]] freshness freshness_at(read_mark when) const;
 
@@ -90,6 +92,10 @@ public:
   /// @returns `fresh` or `doubtful`
   [[nodiscard]] task<freshness> catch_up(read_mark when);
   [[nodiscard]] task<freshness> catch_up() { return catch_up(mark()); }
+  /// Gives a node that is not up to date a moment to become so.
+  [[nodiscard]] task<> await_lease();
+  /// Answers when every node that routes has what this view has now.
+  [[nodiscard]] task<result<void>> propagate();
   void tick();
 
   /// Whether the coordinator's records count: it is known to have lost none of this node's.

@@ -131,10 +131,6 @@ verdict connection::take_own(const frame& what) {
   if (what.type != frame_type::method)
     return refusal{reply::unexpected_frame, "content was received on channel 0"};
   const auto which = id_of(what);
-  if (state_ == state::open && which == id::update_secret) {
-    frame_writer{client_.out(), 0, id::update_secret_ok}.bytes({});
-    return std::nullopt;
-  }
   if (state_ == state::open &&
       (which == id::connection_blocked || which == id::connection_unblocked))
     return std::nullopt;

@@ -61,6 +61,7 @@ private:
   [[nodiscard]] verdict take_opening(const method& what);
   void start(const connection_start_ok& what);
   [[nodiscard]] task<> log_in(pending<result<void>> answer, bool hears_why);
+  [[nodiscard]] task<> update_secret(secret next);
   [[nodiscard]] verdict tune(const connection_tune_ok& what);
   [[nodiscard]] task<> enter_vhost();
   void finish_opening();
@@ -108,7 +109,7 @@ private:
   bool is_blocked_ = false; ///< as the client was told
   bool is_ending_ = false, has_tidied_ = false;
   std::optional<milliseconds> parts_by_; ///< the end, even if the client says and reads nothing
-  task<> job_;                           ///< the handshake, and later the deletion of queues
+  task<> job_;                           ///< the handshake, a new secret, or the deletion of queues
 };
 
 } // namespace waybill::amqp

@@ -76,6 +76,12 @@ verdict connection::take_opening(const method& what) {
   if (const auto* const tuned = std::get_if<connection_tune_ok>(&what);
       tuned && state_ == state::tune)
     return tune(*tuned);
+  if (const auto* const update = std::get_if<connection_update_secret>(&what);
+      update != nullptr && state_ == state::open && !job_.is_running()) {
+    job_ = update_secret(secret{update->secret});
+    job_.start();
+    return std::nullopt;
+  }
   const auto* const opening = std::get_if<connection_open>(&what);
   if (!opening || state_ != state::vhost)
     return refusal{reply::command_invalid, "a method was received out of order on channel 0"};
@@ -184,6 +190,23 @@ task<> connection::log_in(pending<result<void>> answer, bool hears_why) {
             std::chrono::ceil<std::chrono::seconds>(bounds.heartbeat).count()));
     state_ = state::tune;
   }
+}
+
+/// The connection goes on under its present secret meanwhile.
+task<> connection::update_secret(secret next) {
+  const pending<result<void>> answer{client_.all.on()};
+  client_.socket->log_in(client_.user_name, next, {}, answer.callback());
+  const auto admitted = co_await answer;
+  client_.wake();
+  if (state_ != state::open)
+    co_return;
+  if (admitted)
+    frame_writer{client_.out(), 0, id::update_secret_ok}.bytes({});
+  else if (const auto& why = admitted.error(); why.code == ec::not_allowed)
+    client_.failed =
+        fault{{reply::not_allowed, "new secret was refused: " + why.detail}, id::update_secret};
+  else
+    client_.failed = fault{refusal_of(why), id::update_secret};
 }
 
 /// 0 asks for no limit, and gets the node's.

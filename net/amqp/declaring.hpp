@@ -39,6 +39,8 @@ private:
   [[nodiscard]] need need_of(need::kind to, std::string_view name) const {
     return {to, topic_of(client_.vhost, name), std::string{queue_group}};
   }
+  /// Before a change is answered.
+  [[nodiscard]] task<verdict> propagate();
   /// Any grant on a queue that exists will do. A refusal names the grant that also makes it.
   [[nodiscard]] task<verdict> permit_declaring(std::string name);
   [[nodiscard]] task<verdict> create(exchange_record wish);

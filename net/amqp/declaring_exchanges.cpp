@@ -15,6 +15,14 @@ refusal not_for_default() {
 
 } // namespace
 
+/// A call of another protocol may declare much, and waits for the other nodes once, at its end.
+task<verdict> declaring::propagate() {
+  result<void> held;
+  if (client_.socket != nullptr)
+    held = co_await all_.at_home(all_.records.propagate());
+  co_return verdict_of(held);
+}
+
 // ---- Exchanges ----------------------------------------------------------------------------------
 
 task<verdict> declaring::create(exchange_record wish) {
@@ -34,6 +42,8 @@ task<verdict> declaring::create(exchange_record wish) {
     const auto made = co_await all_.at_home(all_.exchanges.create(wish));
     why = made ? difference(**made, wish) : refusal_of(made.error());
   }
+  if (!why)
+    why = co_await propagate();
   client_.note("exchange declare " + escaped(wish.name), why);
   co_return why;
 }
@@ -87,6 +97,8 @@ task<verdict> declaring::serve(exchange_delete what) {
     const auto removed = co_await all_.at_home(all_.exchanges.remove(found));
     why = verdict_of(removed);
   }
+  if (!why)
+    why = co_await propagate();
   client_.note("exchange delete " + escaped(what.name), why);
   if (!why && !what.no_wait)
     scope_.answer(id::exchange_delete_ok);
@@ -186,6 +198,8 @@ task<verdict> declaring::change(binding_change what) {
 
 task<verdict> declaring::serve(binding_change what) {
   auto why = co_await change(what);
+  if (!why) // also if nothing has changed: whoever made the change may not have its answer yet
+    why = co_await propagate();
   client_.note((what.binds ? "bind " : "unbind ") + escaped(what.source) + " to " +
                    escaped(what.destination) + " by " + escaped(what.routing_key),
                why);

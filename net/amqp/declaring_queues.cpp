@@ -152,7 +152,10 @@ task<found_queue> declaring::create(queue_record wish) {
     scope_.client.exclusive_queues.insert(wish.name); // first, for the connection may end meanwhile
   const auto maker = client_.topic_maker();
   const auto made = co_await all_.at_home(all_.queues.create(wish, maker));
-  co_return made ? found_queue{*made, {}} : found_queue{nullptr, refusal_of(made.error())};
+  why = verdict_of(made);
+  if (!why && !(wish.in_memory && !node_tag_in(wish.name).empty())) // such a name tells its node
+    why = co_await propagate();
+  co_return found_queue{why ? nullptr : *made, why};
 }
 
 /// Declaring a group makes it, so that it gets what is published from now on.
@@ -381,6 +384,8 @@ task<verdict> declaring::serve(queue_delete what) {
     const auto counted = co_await all_.at_home(all_.queues.count(found.queue, looking));
     ready = counted ? counted->ready : 0;
     auto why = co_await remove(found.queue, what);
+    if (!why && !found.queue->in_memory && found.queue->is_declared())
+      why = co_await propagate();
     client_.note("queue delete " + escaped(found.queue->name), why);
     if (why)
       co_return why;

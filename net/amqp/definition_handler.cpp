@@ -128,14 +128,18 @@ model::any_answer answer_to_change(const result<void>& outcome) {
 
 task<> declare_definitions(broker& all, frontend::client_context& client,
                            model::amqp_definitions definitions, model::answer_handler then) {
-  const auto outcome = co_await declare_all(all, client, definitions);
+  auto outcome = co_await declare_all(all, client, definitions);
+  if (outcome)
+    outcome = co_await all.at_home(all.records.propagate());
   if (!client.is_closed())
     then(answer_to_change(outcome));
 }
 
 task<> delete_definitions(broker& all, frontend::client_context& client,
                           model::delete_amqp_request request, model::answer_handler then) {
-  const auto outcome = co_await delete_all(all, client, request);
+  auto outcome = co_await delete_all(all, client, request);
+  if (outcome)
+    outcome = co_await all.at_home(all.records.propagate());
   if (!client.is_closed())
     then(answer_to_change(outcome));
 }
@@ -144,7 +148,12 @@ task<> restore_deleted(broker& all, frontend::client_context& client,
                        model::restore_topic_request request, model::answer_handler then) {
   const model::undelete_topic_request topic{request.topic, request.id, request.how.to,
                                             request.how.dry_run};
-  const auto outcome = co_await restore_topic(all, client, topic);
+  auto outcome = co_await restore_topic(all, client, topic);
+  if (outcome && !request.how.dry_run) {
+    const auto held = co_await all.at_home(all.records.propagate());
+    if (!held)
+      outcome = held.error();
+  }
   if (!client.is_closed())
     then(answer_to<model::restore_topic_request>(outcome));
 }

@@ -277,6 +277,8 @@ bool publishing::has_no_way(const exchange_record& exchange) {
 
 /// The route, and whether it can be trusted, come from one state of the view.
 std::optional<publishing::way> publishing::sure_way(read_mark read) {
+  if (!scope_.all.records.is_up_to_date())
+    return std::nullopt;
   const auto view = scope_.all.view();
   const auto exchange = view->find_exchange(scope_.client.vhost, current_->message.exchange());
   if (!exchange || exchange->internal)
@@ -343,6 +345,8 @@ task<verdict> publishing::look_up_topic(exchange_ptr exchange) {
 
 task<verdict> publishing::send(frame_place place) {
   co_await scope_.client.declarations.ended_before(place.declarations);
+  if (!scope_.all.records.is_up_to_date())
+    co_await scope_.all.at_home(scope_.all.records.await_lease());
   const auto asked = needs();
   for (const auto& each : asked) {
     auto why = co_await scope_.client.permit(each);
@@ -367,8 +371,13 @@ task<verdict> publishing::send(frame_place place) {
 /// The exchange and its bindings come from one state of the view.
 verdict publishing::route_and_ship(freshness known) {
   const auto name = current_->message.exchange();
+  // Before the view is read: a lease that comes later may bring changes.
+  const bool is_outdated = name == topics_exchange ? !scope_.client.user().is_served()
+                                                   : !scope_.all.records.is_up_to_date();
   way to;
-  {
+  if (is_outdated) {
+    current_->refuse(node_outdated());
+  } else {
     const auto view = scope_.all.view();
     const auto exchange = view->find_exchange(scope_.client.vhost, name);
     if (!exchange)

@@ -3,6 +3,7 @@
 
 #include "net/admin/text.hpp"
 #include "net/api/encodings.hpp"
+#include "net/api/principal.hpp"
 #include "net/api/problem.hpp"
 #include "tls/socket_peer.hpp"
 
@@ -85,8 +86,7 @@ login_request login_of(const http::request& what) {
 }
 
 http::answer refusal_of(const login_refused& why) {
-  auto told =
-      (why.told.code == ec::not_allowed ? problem{401, why.told} : problem{why.told}).refusal();
+  auto told = login_problem(why.told).refusal();
   if (why.is_guess)
     told.delay = login_desk::guess_takes;
   return told;

@@ -4,6 +4,7 @@
 #include "actors/admin/call_row.hpp"
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/figures_board.hpp"
+#include "actors/metadata/metadata_client.hpp"
 #include "net/admin/blocking_api.hpp"
 #include "net/api/problem.hpp"
 #include "net/frontend/request_dispatcher.hpp"
@@ -20,6 +21,8 @@ failure login_has_ended(const identity& who) {
 } // namespace
 
 std::optional<failure> login_error(const node_parts& node, const identity& who) {
+  if (!node.users.serves(who))
+    return node_outdated();
   if (standing_of(*node.users.table(), node.users.how(), who, tls::time_now()))
     return std::nullopt;
   return login_has_ended(who);
@@ -30,7 +33,13 @@ principal::principal(const node_parts& node, frontend::client_login login)
   read_user();
 }
 
+problem login_problem(const failure& why) {
+  return why.code == ec::not_allowed ? problem{401, why} : problem{why};
+}
+
 void principal::read_user() {
+  if (!node_.users.serves(who()))
+    throw problem{node_outdated()};
   auto users = node_.users.table();
   const auto* const record = standing_of(*users, node_.users.how(), who(), tls::time_now());
   if (!record)

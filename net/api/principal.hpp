@@ -3,6 +3,7 @@
 
 #include "actors/access/user_store.hpp"
 #include "net/api/node_parts.hpp"
+#include "net/api/problem.hpp"
 #include "net/client/client.hpp"
 #include "net/frontend/client_login.hpp"
 
@@ -52,5 +53,7 @@ using principal_ptr = std::shared_ptr<principal>;
 
 /// Why a login that had succeeded is no longer valid; none: it is. Its status is 401.
 [[nodiscard]] std::optional<failure> login_error(const node_parts& node, const identity& who);
+/// 401, unless another node may serve the login.
+[[nodiscard]] problem login_problem(const failure& why);
 
 } // namespace waybill::api

@@ -350,7 +350,7 @@ struct service::impl {
       if (*is_closed)
         throw problem{{ec::stopping, "an operator has closed this connection"}};
       if (const auto why = login_error(i.node, as.who))
-        throw problem{401, *why};
+        throw login_problem(*why);
       return news->next([&](const std::string& link) { return i.read(link, as, lane::board); },
                         std::chrono::steady_clock::now());
     });

@@ -138,7 +138,8 @@ private:
     for (; !waiting_.empty(); waiting_.pop_front()) {
       const auto next = waiting_.front();
       if (const auto known = topics_.find(next->topic);
-          known != topics_.end() && known->second.reviews == client_.reviews()) {
+          known != topics_.end() && known->second.reviews == client_.reviews() &&
+          client_.is_served()) {
         send(next, known->second);
         continue;
       }

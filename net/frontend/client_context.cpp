@@ -2,6 +2,7 @@
 #include "net/frontend/client_context.hpp"
 
 #include "actors/figures/connection_registry.hpp"
+#include "actors/metadata/metadata_client.hpp"
 
 namespace waybill::frontend {
 
@@ -14,10 +15,16 @@ std::optional<failure> check_name_lengths(std::initializer_list<std::size_t> byt
 
 // ---- Admission ----------------------------------------------------------------------------------
 
+static failure user_has_changed() {
+  return {ec::overloaded, "the user has just been changed; try again"};
+}
+
 client_context::client_context(private_tag, loop& on, client_login login, client_options options)
-    : loop_{on}, login_{std::move(login)}, options_{std::move(options)},
-      visit_{who().user, address(), options_.name, std::string{to_string(who().by)},
-             login_.has_tls},
+    : loop_{on}, login_{std::move(login)}, options_{std::move(options)}, visit_{who().user,
+                                                                                address(),
+                                                                                options_.name,
+                                                                                {},
+                                                                                login_.has_tls},
       traffic_{node().access.logins->traffic().of(who().user)} {
   if (!options_.admin)
     options_.admin = on.shared_admin();
@@ -30,19 +37,44 @@ result<client_context::pointer> client_context::open(loop& on, client_login logi
                                                      client_options options) {
   auto made =
       std::make_shared<client_context>(private_tag{}, on, std::move(login), std::move(options));
+  if (!made->users().serves(made->who()))
+    return node_outdated();
   const auto table = made->users().table();
   const auto* const record = made->record_in(*table);
   if (!record)
-    return failure{ec::overloaded, "the user has just been changed; try again"};
-  const auto& who = made->who();
-  if (who.by == identity::kind::token)
-    made->visit_.by += " " + std::ranges::find(record->tokens, who.proof, &user_token::id)->name;
-  made->take_limits(*record);
+    return user_has_changed();
+  made->take_login(*record);
   if (made->options_.kind == client_kind::request)
     on.node().accounts.note_request(made->visit_, tls::time_now());
   else if (const auto counted = made->count_connection(*record); !counted)
     return counted.error();
   return made;
+}
+
+void client_context::take_login(const user& record) {
+  visit_.by = to_string(who().by);
+  if (who().by == identity::kind::token)
+    visit_.by += " " + std::ranges::find(record.tokens, who().proof, &user_token::id)->name;
+  take_limits(record);
+}
+
+result<void> client_context::replace_login(identity who) {
+  if (who.user != login_.who.user)
+    return failure{ec::not_allowed, "the new secret is not one of " + login_.who.user};
+  const auto table = users().table();
+  const auto* const record = standing_of(*table, users().how(), who, tls::time_now());
+  if (record == nullptr || is_closed_)
+    return user_has_changed();
+  const auto before = visit_;
+  login_.who = std::move(who);
+  take_login(*record);
+  if (is_counted_) {
+    static_cast<void>(node().accounts.connect(visit_, 0, tls::time_now()));
+    node().accounts.disconnect(before);
+  }
+  if (listed_)
+    listed_->set_login(visit_.by);
+  return {};
 }
 
 result<void> client_context::count_connection(const user& record) {
@@ -120,6 +152,14 @@ std::span<const grant> client_context::grants_in(const user_table& table) const 
   return record ? std::span{record->grants} : std::span<const grant>{};
 }
 
+bool client_context::is_served() {
+  if (!is_outdated_ && !users().serves(who())) {
+    is_outdated_ = true;
+    defer([this] { review(*users().table(), tls::time_now()); });
+  }
+  return !is_outdated_;
+}
+
 bool client_context::may(std::span<const need> needs) const {
   const auto table = users().table();
   const auto grants = grants_in(*table);
@@ -130,6 +170,8 @@ void client_context::if_granted(std::vector<need> needs, std::function<void()> g
                                 callback<const failure&> refused) {
   if (is_closed_)
     return;
+  if (!is_served())
+    return defer([refused = std::move(refused)] { refused(node_outdated()); });
   if (may(needs))
     return granted();
   users().catch_up(loop_.park([this, weak = weak_from_this(), needs = std::move(needs),
@@ -161,8 +203,11 @@ void client_context::review(const user_table& table, wall_time now) {
   if (is_closed_)
     return;
   ++reviews_;
-  const auto* const record = standing_of(table, users().how(), who(), now);
-  const failure invalid{ec::not_allowed, "the login of " + who().user + " is no longer valid"};
+  is_outdated_ = is_outdated_ || !users().serves(who());
+  const auto* const record = is_outdated_ ? nullptr : standing_of(table, users().how(), who(), now);
+  const auto invalid =
+      is_outdated_ ? perhaps_applied(node_outdated())
+                   : failure{ec::not_allowed, "the login of " + who().user + " is no longer valid"};
   if (record) {
     take_limits(*record);
   } else if (const auto revoked = std::exchange(login_revoked_, {})) {

@@ -95,6 +95,12 @@ public:
   /// Is called if the login ceases to be valid, and has to end the connection. Without it, the
   /// client's producers and subscriptions end.
   void on_login_revoked(std::function<void()> then) { login_revoked_ = std::move(then); }
+  /// A node that has lost its lease may have missed a revocation, so it ends all its clients but
+  /// its owner's. Ask before a message is taken or handed out. @returns false: this one is ending
+  [[nodiscard]] bool is_served();
+  /// The client has proved itself again, with another secret.
+  /// @errors `not_allowed`: that is another user's
+  [[nodiscard]] result<void> replace_login(identity who);
   /// Lists a long request among the node's connections, with its subscriptions.
   void list_as(std::string name);
   /// Null: the client is not listed.
@@ -192,6 +198,7 @@ private:
   [[nodiscard]] user_store& users() const { return *node().access.users; }
   [[nodiscard]] access_event event_of(const std::string& what) const;
   [[nodiscard]] result<void> count_connection(const user& record);
+  void take_login(const user& record);
   void take_limits(const user& record);
   /// Logs that the client begins to use a topic or a group.
   void note_use(const need& what);
@@ -215,7 +222,7 @@ private:
   void apply_change(const user_request& request, callback<result<user_details>> then);
 
   loop& loop_;
-  const client_login login_;
+  client_login login_;
   client_options options_;
   visit_key visit_;
   user_traffic& traffic_;
@@ -229,7 +236,7 @@ private:
   std::string browsed_; ///< the topic of the last browse: its pages share a line in the access log
   std::string decided_; ///< likewise, of the last decision
   bool has_backed_up_ = false; ///< a backup gets one line in the access log for each connection
-  bool is_closed_ = false, is_counted_ = false;
+  bool is_closed_ = false, is_counted_ = false, is_outdated_ = false;
 };
 
 } // namespace waybill::frontend

@@ -24,7 +24,6 @@ protected:
   /// Calls `send` if there is no `refusal`, and the grant and `net.sessions-max` allow it.
   void open(std::optional<failure> refusal, std::function<void(session&)> send,
             session::reply then);
-  [[nodiscard]] const need& needed_grant() const { return grant_; }
   void list_as(consumer_info consumer);
   /// The session no longer counts for its client.
   void release();

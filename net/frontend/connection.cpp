@@ -216,6 +216,8 @@ void connection::finish_login(const login_outcome& outcome, milliseconds began,
 }
 
 result<void> connection::enter(client_login login, client_options options) {
+  if (client_)
+    return client_->replace_login(std::move(login.who));
   auto opened = client_context::open(loop_, std::move(login), std::move(options));
   if (!opened)
     return opened.error();

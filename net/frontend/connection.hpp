@@ -53,7 +53,8 @@ public:
   /// Logs why the client was refused, where the protocol has no room for words.
   void log_refusal(const std::string& reason) const;
 
-  /// One at a time. `then` is dropped if the connection ends first. @pre `client` is null
+  /// One at a time. `then` is dropped if the connection ends first. With a `client`, it
+  /// replaces that one's secret by another of the same user.
   void log_in(std::string user, const secret& given, client_options options,
               callback<result<void>> then);
   /// A login by SCRAM: call it with each of the client's two messages, as `log_in`. `then` gets the

@@ -1,8 +1,10 @@
 // A loop's thread, its timers, and its periodic work for clients and sessions.
 #include "net/frontend/loop.hpp"
 
+#include "actors/access/user_records.hpp"
 #include "net/frontend/appender.hpp"
 #include "net/frontend/client_context.hpp"
+#include "net/frontend/loop_metadata.hpp"
 #include "net/frontend/loop_queue.hpp"
 #include "net/frontend/transaction_runner.hpp"
 #include "net/frontend/user_requests.hpp"
@@ -23,7 +25,6 @@ namespace waybill::frontend {
 
 namespace {
 
-/// A session that has lost its grant ends within this time, plus the delay from the coordinator.
 constexpr milliseconds loop_tick_interval{200};
 
 thread_local const loop* current_loop = nullptr;
@@ -86,6 +87,8 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
     tasks->add(queue->run(io.unixEventPort));
     self.after(loop_tick_interval, [this] { tick(); });
     add_user_calls(self);
+    // A change is answered only after this.
+    loop_metadata{self}.subscribe(security_prefix, [this](const metadata_news&) { review(); });
     set_up(io);
     started.set_value();
     ended.promise.wait(io.waitScope);
@@ -129,8 +132,9 @@ struct loop::impl final : kj::TaskSet::ErrorHandler {
 
   void review() {
     const auto now = tls::time_now();
-    const auto users = self.node().access.users->table();
-    if (now < review_at && users == reviewed_users)
+    const auto& store = *self.node().access.users;
+    const auto users = store.table();
+    if (now < review_at && users == reviewed_users && store.is_up_to_date())
       return;
     review_at = wall_time::max();
     reviewed_users = users;

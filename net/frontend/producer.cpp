@@ -2,6 +2,7 @@
 #include "net/frontend/producer.hpp"
 
 #include "actors/access/reserved_producers.hpp"
+#include "actors/metadata/metadata_client.hpp"
 #include "config/lent_thread.hpp"
 #include "net/frontend/client_context.hpp"
 #include "storage/kafka/record_batch.hpp"
@@ -55,10 +56,8 @@ session::reply producer::reply_to(callback<result<publish_outcome>>&& then,
 
 void producer::publish(numbered_batch batch, callback<result<publish_outcome>> then) {
   const auto bytes = batch.bytes.view();
-  // The loop may not have reviewed its clients since the grant was revoked.
-  if (batch.is_prepared && is_open() && !client_->may(needed_grant()))
-    return session_->fail(not_granted(client_->who().user, needed_grant()),
-                          reply_to(std::move(then), {}));
+  if (!client_->is_served())
+    return session_->fail(node_outdated(), reply_to(std::move(then), {}));
   memory_reservation memory{client_->publishes()};
   // Refused instead of left unread, so that the connection's acks get by.
   if (is_open() && !is_memory_reserved_ && !memory.try_resize(bytes.size()))

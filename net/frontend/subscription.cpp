@@ -60,6 +60,8 @@ subscription::~subscription() { session_->detach(); }
 // ---- Deliveries ---------------------------------------------------------------------------------
 
 void subscription::delivered(chunks what) {
+  if (!client_->is_served())
+    return;
   if (what.empty()) {
     if (listener_.is_client_alive())
       confirm_alive();

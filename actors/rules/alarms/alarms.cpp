@@ -312,6 +312,11 @@ constexpr std::array kinds{
                "and the expiry of queues pause; after a start, AMQP's exchanges refuse messages.",
                "Start the nodes that the alarm names, or run `waybill node remove` for those that "
                "are gone. For a cluster of one node, set coordinator.single-node."},
+    alarm_kind{"node-outdated",
+               "The node reaches neither ZooKeeper nor most other nodes, so it may have missed a "
+               "change of users or bindings. It serves only its local owner, and routes no AMQP "
+               "messages.",
+               "Restore its network, or start ZooKeeper. Clients use the other nodes meanwhile."},
     alarm_kind{"settings-merged",
                "After a loss of ZooKeeper's data or a takeover, a topic had two versions of its "
                "retention and no revisions. It got the settings that delete least.",

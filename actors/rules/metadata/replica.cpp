@@ -273,9 +273,9 @@ bool replica::has_any(std::string_view prefix) const {
   return first != records_.end() && first->first.starts_with(prefix);
 }
 
-bool replica::is_leaving(const std::string& node) const {
+record_facts replica::membership_of(const std::string& node) const {
   const auto* const own = find(records_, std::string{member_prefix} + node);
-  return own && own->facts.is_final;
+  return own != nullptr ? own->facts : record_facts{};
 }
 
 std::string replica::stamped(const std::string& key, const std::string& text, wall_time now) const {

@@ -66,11 +66,13 @@ public:
   // ---- What the node goes by
   /// Changes since the last call. Those of frozen rows wait until the node is in step.
   [[nodiscard]] record_news take_news();
+  [[nodiscard]] coordinator_record view_of(const std::string& key) const;
   [[nodiscard]] record_news list(std::string_view prefix) const;
   [[nodiscard]] std::vector<std::string> coordinator_keys(std::string_view prefix) const;
   [[nodiscard]] bool has_any(std::string_view prefix) const;
   [[nodiscard]] bool is_deleted(object_id which) const { return deletions_.contains(which); }
-  [[nodiscard]] bool is_leaving(const std::string& node) const;
+  /// Of the node's record under `member_prefix`.
+  [[nodiscard]] record_facts membership_of(const std::string& node) const;
   /// The text with a revision above all that are known of its key, if its row stamps records.
   [[nodiscard]] std::string stamped(const std::string& key, const std::string& text,
                                     wall_time now) const;
@@ -132,7 +134,6 @@ private:
     return what.facts.standby != 0 && what.facts.standby < than;
   }
   [[nodiscard]] bool keeps(const row& of) const;
-  [[nodiscard]] coordinator_record view_of(const std::string& key) const;
   [[nodiscard]] static std::string merged(const row& of, const known_record& own,
                                           const known_record& theirs);
   void keep(const row& of, const std::string& key, known_record what);

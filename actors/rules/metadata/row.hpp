@@ -31,6 +31,7 @@ struct record_facts {
   bool is_reusable = false;        ///< a later object may have the same id
   std::array<object_id, 2> ends{}; ///< of a binding, which is void without them
   std::uint64_t standby = 0;       ///< what `row::note_standby` has added; 0: nothing
+  bool is_removed = false;         ///< a node has left
 };
 
 /// What it means that the coordinator lacks a record which a node has.
@@ -67,6 +68,8 @@ struct row {
                             std::array<object_id, 2> ends) = nullptr;
   /// Subscribers see no change while the node is not in step.
   bool is_frozen_in_recovery = false;
+  /// A node serves clients by these records, and so needs a lease on them: lease.hpp.
+  bool needs_lease = false;
   std::string_view store_prefix = "metadata/"; ///< before the key, in the node's store
   line_layout layout = line_layout::marked;
 };

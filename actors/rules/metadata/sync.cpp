@@ -67,19 +67,41 @@ marker_number sync::earliest_origin(marker_number at_most) const {
   return at_most;
 }
 
-std::vector<std::string> sync::peers() const {
+std::vector<std::string> sync::known_nodes() const {
   const auto newest = replica_.marker().number.value;
   std::vector<std::string> all;
   for (const auto& [node, number] : highest_of(covered(), replica_.marker().covers))
-    if (node != options_.node && !replica_.is_leaving(node) &&
+    if (node != options_.node &&
         (number.value + static_cast<std::uint64_t>(retired_after.count()) > newest ||
          number == marker_number{}))
       all.push_back(node);
   return all;
 }
 
+std::vector<std::string> sync::peers() const {
+  auto all = known_nodes();
+  std::erase_if(all, [this](const auto& node) { return replica_.membership_of(node).is_final; });
+  return all;
+}
+
+std::map<std::string, std::set<std::string>> sync::voters() const {
+  auto nodes = known_nodes();
+  nodes.push_back(options_.node);
+  std::erase_if(nodes,
+                [this](const auto& node) { return replica_.membership_of(node).is_removed; });
+  std::map<std::string, std::set<std::string>> all;
+  for (const auto& node : nodes) {
+    const auto marker = markers_.find(node);
+    auto& named = all[node];
+    for (const auto& other : nodes)
+      if (marker == markers_.end() || marker->second.covers.contains(other))
+        named.insert(other);
+  }
+  return all;
+}
+
 bool sync::is_majority_without(std::size_t silent) const {
-  return 2 * silent < peers().size() + (replica_.is_leaving(options_.node) ? 0 : 1);
+  return 2 * silent < peers().size() + (replica_.membership_of(options_.node).is_final ? 0 : 1);
 }
 
 record_changes sync::write_marker(sync_marker next) const {

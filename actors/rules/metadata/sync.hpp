@@ -82,12 +82,16 @@ public:
   [[nodiscard]] const replica& records() const { return replica_; }
 
   [[nodiscard]] sync_status status() const;
+  /// As in `status`, which takes longer.
+  [[nodiscard]] bool is_recovering() const { return is_recovering_ && !is_single(); }
   /// Whether the coordinator has confirmed a marker for all changes that the replica has.
   [[nodiscard]] bool is_marked() const;
   /// Whether a round is open.
   [[nodiscard]] bool is_in_round() const { return recovery_.has_value(); }
   /// The nodes that have not answered the round, or else have not confirmed this node's marker.
   [[nodiscard]] std::vector<std::string> awaited() const;
+  /// As in `cluster_view`. Draining nodes are among them, since they serve clients.
+  [[nodiscard]] std::map<std::string, std::set<std::string>> voters() const;
 
 private:
   struct recovery {
@@ -103,7 +107,9 @@ private:
   [[nodiscard]] auto highest(Member sync_marker::*member) const;
   /// What the coordinator has of each node, by all markers.
   [[nodiscard]] marker_numbers covered() const;
-  /// The other nodes that count for a majority.
+  /// The other nodes that any marker names, unless they have long been silent.
+  [[nodiscard]] std::vector<std::string> known_nodes() const;
+  /// Those that count for a majority.
   [[nodiscard]] std::vector<std::string> peers() const;
   [[nodiscard]] bool is_majority_without(std::size_t silent) const;
   /// The peers whose markers do not name this one of the node's yet.

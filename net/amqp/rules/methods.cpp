@@ -53,6 +53,11 @@ std::optional<method> read_connection(method_id which, argument_reader& in) {
   }
   if (which == id::connection_tune_ok)
     return connection_tune_ok{in.u16(), in.u32(), in.u16()};
+  if (which == id::update_secret) {
+    const connection_update_secret found{in.long_text()};
+    in.short_text(); // the reason
+    return found;
+  }
   if (which != id::connection_open)
     return std::nullopt;
   const connection_open found{in.short_text()};
@@ -111,11 +116,10 @@ std::optional<method> read_other(method_id which, argument_reader& in) {
     return channel_flow{in.first_bit()};
   if (which == id::confirm_select)
     return confirm_select{in.first_bit()};
-  for (const auto plain :
-       {id::connection_close, id::connection_close_ok, id::connection_blocked,
-        id::connection_unblocked, id::update_secret, id::channel_open, id::channel_flow_ok,
-        id::channel_close, id::channel_close_ok, id::access_request, id::basic_cancel_ok,
-        id::tx_select, id::tx_commit, id::tx_rollback})
+  for (const auto plain : {id::connection_close, id::connection_close_ok, id::connection_blocked,
+                           id::connection_unblocked, id::channel_open, id::channel_flow_ok,
+                           id::channel_close, id::channel_close_ok, id::access_request,
+                           id::basic_cancel_ok, id::tx_select, id::tx_commit, id::tx_rollback})
     if (which == plain)
       return in.skip(which);
   return std::nullopt;

@@ -55,6 +55,9 @@ struct connection_tune_ok {
   std::uint32_t frame_max = 0;
   std::uint16_t heartbeat_seconds = 0;
 };
+struct connection_update_secret {
+  std::string_view secret;
+};
 struct connection_open {
   std::string_view vhost;
 };
@@ -127,11 +130,11 @@ struct confirm_select {
   bool no_wait = false;
 };
 
-using method =
-    std::variant<refusal, plain_method, connection_start_ok, connection_tune_ok, connection_open,
-                 channel_flow, exchange_declare, exchange_delete, queue_declare, queue_purge,
-                 queue_delete, binding_change, basic_qos, basic_consume, basic_cancel,
-                 basic_publish, basic_get, basic_settle, basic_recover, confirm_select>;
+using method = std::variant<refusal, plain_method, connection_start_ok, connection_tune_ok,
+                            connection_open, channel_flow, exchange_declare, exchange_delete,
+                            queue_declare, queue_purge, queue_delete, binding_change, basic_qos,
+                            basic_consume, basic_cancel, basic_publish, basic_get, basic_settle,
+                            basic_recover, confirm_select, connection_update_secret>;
 
 /// Every table in the result is well-formed. A refusal: the payload is malformed, or no method that
 /// clients send.

@@ -106,7 +106,7 @@ void take_messages(request_limit& limit, const call& c, responder respond) {
         if (!report) {
           const auto ended = login_error(node, who);
           return respond(0, [ended, why = report.error()]() -> reply {
-            throw ended ? problem{401, *ended} : problem{why};
+            throw ended ? login_problem(*ended) : problem{why};
           });
         }
         std::uint64_t bytes = 0;
