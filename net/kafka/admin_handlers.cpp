@@ -185,6 +185,13 @@ model::create_topic_with_request plan_topic(const exchange& call, resource& topi
           {.partitioner = key_partitioner::murmur2, .configs = std::move(plan.change.texts)}};
 }
 
+void log_invalid_names(const exchange& call, const admin_message& message) {
+  const auto first = std::ranges::find(message.resources, error::invalid_topic,
+                                       [](const resource& each) { return each.outcome.code; });
+  if (first != message.resources.end())
+    call.client.node().log_refusal(call.client.address(), first->outcome.message);
+}
+
 frontend::task<> auto_create_topics(exchange& call, admin_message& message) {
   auto& client = call.client;
   call_batch calls{client};
@@ -283,6 +290,7 @@ frontend::task<> handle_metadata(exchange& call) {
   auto message = read_metadata(call.in);
   if (!call.in.good())
     co_return;
+  log_invalid_names(call, message);
   co_await await_registration(call);
   resolved_list views;
   if (message.wants_all) {
@@ -332,6 +340,7 @@ frontend::task<> handle_create_topics(exchange& call) {
   auto message = read_create_topics(call.in);
   if (!call.in.good())
     co_return;
+  log_invalid_names(call, message);
   if (message.only_validates) // else the call refuses, and writes to the access log
     co_await refuse_ungranted(call, message, need::kind::manage);
   call_batch creations{call.client}, lookups{call.client};

@@ -19,6 +19,7 @@ from support.checks import TIMEOUT, must, until  # noqa: E402
 from support.kafka_brokers import (consumer, create_topic, kafka_node, produce, read_partition, refusal, run_cases,  # noqa: E402
                                    values_of, watermarks)
 from support.programs import Node, parse_bin  # noqa: E402
+from wire_client import METADATA, WireClient  # noqa: E402
 
 DAY = 86_400_000
 
@@ -167,6 +168,17 @@ def a_refused_topic_is_not_created(node: Node) -> None:
     must("no topic is new", set(topics(node)) == before, topics(node))
 
 
+def a_long_name_is_refused_with_the_reason(node: Node) -> None:
+    name = "application-" * 11 + "changelog"
+    with WireClient(node.kafka) as client:
+        codes = [client.call(METADATA, 4, topics=[{"name": name}], create=each).topics[0].error for each in (False, True)]
+    must("a producer fails at once, and Streams goes on to create it",
+         codes == [KafkaError.UNKNOWN_TOPIC_OR_PART, KafkaError.TOPIC_EXCEPTION], codes)
+    error = refusal(lambda: ask(node, "create_topics", NewTopic(name, 1)))
+    must("the client is told why", "more than 128 bytes" in error.str() and "application.id" in error.str(), error)
+    until("the node logs it", lambda: name in (node.work / "node.log").read_text())
+
+
 def a_deleted_topic_leaves_no_records_or_commits(node: Node) -> None:
     produce(node.kafka, "again", "ab")
     with contextlib.closing(consumer(node.kafka, "billing")) as member, \
@@ -218,4 +230,5 @@ if __name__ == "__main__":
         run_cases(started, nothing_unread_is_dropped_unless_asked_for, altered_settings_outlast_a_restart,
                   settings_that_are_sent_back_drop_nothing, a_compacted_topic_keeps_its_records,
                   a_compacted_topic_keeps_its_last_values, history_is_a_setting,
-                  a_refused_topic_is_not_created, a_deleted_topic_leaves_no_records_or_commits, deleted_records_stay_deleted)
+                  a_refused_topic_is_not_created, a_deleted_topic_leaves_no_records_or_commits, deleted_records_stay_deleted,
+                  a_long_name_is_refused_with_the_reason)

@@ -11,6 +11,22 @@ namespace {
 constexpr std::int64_t topic_uuid_prefix = 0x57'61'79'62'69'6c'6c'00; // "Waybill"
 constexpr std::int8_t endpoints_of_brokers = 1;
 
+/// Kafka takes this name.
+bool is_only_too_long(const std::string& name) {
+  constexpr std::size_t name_bytes_max = 128, kafka_name_bytes_max = 249;
+  return name.size() > name_bytes_max && name.size() <= kafka_name_bytes_max &&
+         is_valid_name(name.substr(0, name_bytes_max)) &&
+         is_valid_name("_" + name.substr(name_bytes_max));
+}
+
+std::string objection_to_topic_name(const std::string& name) {
+  if (!is_only_too_long(name))
+    return "a topic's name has 1 to 128 of a-z A-Z 0-9 . _ -, and does not begin with a dot";
+  return "the topic's name \"" + name +
+         "\" has more than 128 bytes: shorten it, or in Kafka "
+         "Streams the application.id or the store's name";
+}
+
 /// Repeats would let a small request have a huge response.
 void check_resources(admin_message& message) {
   std::set<std::string> seen;
@@ -24,8 +40,7 @@ void check_resources(admin_message& message) {
     else if (each.type != resource_type::topic && each.type != resource_type::broker)
       each.outcome = {error::invalid_request, "only topics and brokers have settings"};
     else if (each.type == resource_type::topic && !each.has_only_id() && !is_valid_name(each.name))
-      each.outcome = {error::invalid_topic, "a topic's name has 1 to 128 of a-z A-Z 0-9 . _ -, and "
-                                            "does not begin with a dot"};
+      each.outcome = {error::invalid_topic, objection_to_topic_name(each.name)};
   }
 }
 
@@ -161,6 +176,10 @@ admin_message read_metadata(reader& in) {
   check_resources(message);
   std::erase_if(message.resources,
                 [](const resource& each) { return each.outcome.code == error::invalid_request; });
+  // Metadata has no room for a reason. So a client such as Streams goes on to CreateTopics.
+  for (auto& each : message.resources)
+    if (!message.allows_creation && is_only_too_long(each.name))
+      each.outcome = {error::unknown_topic_or_partition};
   return message;
 }
 
