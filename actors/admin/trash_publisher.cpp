@@ -4,6 +4,7 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/delivery/redriven_batch.hpp"
 #include "actors/rules/delivery/transfers.hpp"
+#include "actors/session/intercepted_request.hpp"
 #include "storage/model/compaction.hpp"
 #include "storage/model/request_names.hpp"
 
@@ -103,16 +104,24 @@ private:
     if (!bytes || !place.leader)
       return release(bytes ? place.why : bytes.error());
     const std::string producer{request_producer};
-    target_ = place.leader;
-    self_->monitor(target_);
-    self_->send(target_, atom::publish_v, caf::actor_cast<publisher_actor>(self_),
-                publish_request{.producer = producer,
-                                .opened = {},
-                                .number = {},
-                                .previous = {},
-                                .hash = hash_of(*bytes),
-                                .messages = static_cast<std::uint32_t>(next.messages.size()),
-                                .body = encode_publish_body({producer, {}, {}, {}, *bytes})});
+    intercept(self_, *args_.node, args_.target.name, next.partition,
+              {.producer = producer,
+               .opened = {},
+               .number = {},
+               .previous = {},
+               .hash = hash_of(*bytes),
+               .messages = static_cast<std::uint32_t>(next.messages.size()),
+               .body = encode_publish_body({producer, {}, {}, {}, *bytes})},
+              [this, leader = place.leader](publish_request request) {
+                if (is_releasing_) // it has timed out meanwhile
+                  return;
+                if (request.refused.code != ec::none) // such a batch is never a repeat
+                  return release(request.refused);
+                target_ = leader;
+                self_->monitor(target_);
+                self_->send(target_, atom::publish_v, caf::actor_cast<publisher_actor>(self_),
+                            std::move(request));
+              });
   }
 
   void published(const publish_outcome& outcome) {

@@ -3,6 +3,7 @@
 
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/serving/courier.hpp"
+#include "actors/session/intercepted_request.hpp"
 #include "actors/topic_leaders.hpp"
 
 #include <limits>
@@ -70,10 +71,14 @@ private:
     const auto& place = found.partitions[transfer.target.number];
     if (!place.leader)
       return fail({ec::partition_offline, place.why.detail});
-    target_ = place.leader;
-    if (target_ != leader_) // the own leader is monitored already
-      self_->monitor(target_);
-    self_->send(target_, atom::publish_v, caf::actor_cast<publisher_actor>(self_), batch);
+    intercept(self_, *node_, found.name, transfer.target.number, batch,
+              [this, leader = place.leader](publish_request request) {
+                target_ = leader;
+                if (target_ != leader_) // the own leader is monitored already
+                  self_->monitor(target_);
+                self_->send(target_, atom::publish_v, caf::actor_cast<publisher_actor>(self_),
+                            std::move(request));
+              });
   }
 
   void wake_later() override { self_->delayed_send(self_, look_up_again, atom::tick_v); }

@@ -32,7 +32,7 @@ def own_node(program, work, port):
     node = programs.Node(work, "own-data", port, work / "node.log")
     (work / "own_node.ini").write_text(blocks("ini")[0])
     node.command = [program, "--config-file=own_node.ini", f"--net.listen=127.0.0.1:{port}",
-                    "--storage.disk-free-min=0", "--delivery.dead-letters-alarm=1"]
+                    "--storage.disk-free-min=0"]
     node.directory = work
     return node
 
@@ -44,6 +44,27 @@ def has_line(path, words):
             return True
         time.sleep(0.02)
     return False
+
+
+def moved_messages_are_intercepted(cli):
+    def bodies():
+        found = cli.objects("browse", "orders", "--from", "earliest")
+        must("every message is marked", all("checked-by" in str(each["headers"]) for each in found), found)
+        return [each["body"] for each in found]
+
+    for topic, key in ("keyless", ()), ("keyed", ("--key", "customer-18")):
+        cli.call("topic", "create", topic)
+        cli.call("group", "set", topic, "billing", "--attempts", "1")
+        cli.call("publish", topic, *key, lines=[f"{topic} dead"])
+        cli.try_call("consume", topic, "--group", "billing", "--exec", "false", "--max", "1")
+        cli.call("publish", topic, *key, lines=[f"{topic} purged"])
+        cli.call("topic", "purge", topic, "--yes")
+        for command in (("dlq", "redrive", topic, "--group", "billing", "--all"),
+                        ("trash", "restore", topic)):
+            status, said = cli.try_call(*command, "--to", "orders")
+            must("the interceptor decides", status == 0 if key else status != 0 and "has no key" in said, said)
+    must("only what it accepts arrives", bodies() == ["a box", "keyed dead", "keyed purged"], bodies())
+    must("the rest stays", cli.objects("dlq", "list", "keyless", "--group", "billing") and cli.objects("trash", "list", "keyless"))
 
 
 def try_page(program, binaries, work):
@@ -66,6 +87,7 @@ def try_page(program, binaries, work):
              has_line(work / "dead-letters.txt", "orders/0/0 of billing, key customer-17"))
         must("the sink hears of the alarm",
              has_line(work / "alarms.txt", "raised dead-letters-growing (orders#0, group billing)"))
+        moved_messages_are_intercepted(cli)
         node.stop()
     finally:
         node.kill_if_alive()

@@ -43,6 +43,7 @@ transfer_verdict judge_transfer(ec answer, arrival known) {
   // These errors come before anything is appended, so this send has changed nothing.
   case ec::overloaded:
   case ec::disk_full:
+  case ec::extension_failed:
   case ec::partition_offline:
   case ec::damaged: // out of service until a person repairs it
     return {transfer_step::repeat, known};

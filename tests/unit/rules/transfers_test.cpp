@@ -109,7 +109,8 @@ TEST_CASE("each code of an answer has one meaning for a transfer", "[transfers]"
   const auto is = [](const transfer_verdict& v, step next, arrival known) {
     return v.next == next && (next != step::repeat || v.known == known);
   };
-  const std::set<ec> passing{ec::overloaded, ec::disk_full, ec::partition_offline, ec::damaged};
+  const std::set<ec> passing{ec::overloaded, ec::disk_full, ec::extension_failed,
+                             ec::partition_offline, ec::damaged};
   const std::set<ec> unclear{ec::not_leader, ec::stopping, ec::storage_failed, ec::timed_out,
                              ec::unreachable};
   for (int number = 0; number <= static_cast<int>(ec::in_doubt); ++number) {
