@@ -85,6 +85,21 @@ TEST_CASE("after a gap, only a state that needs none of its messages completes t
   CHECK(scene.log.gaps_up_to(scene.log.state()).messages == 2);
 }
 
+TEST_CASE("a state at the end of a gap stays valid when another gap follows it") {
+  scripted_shipping scene;
+  const auto skip_to = [&scene](std::size_t index) {
+    const auto end = run_of({&scene.chain[index - 1], 1}).to;
+    scene.log.append({end, end});
+  };
+  skip_to(4);
+  scene.checkpoint_at(scene.chain[3], {});
+  scene.log.add_state(log_index{4});
+  skip_to(7);
+  CHECK_FALSE(scene.log.lacks_for(scene.state));
+  CHECK(scene.log.gaps_up_to(log_index{4}).messages == 4);
+  CHECK(scene.log.gaps_up_to(log_index{7}).ranges.size() == 1);
+}
+
 TEST_CASE("a state from a log that was replaced before its entries were read is not valid") {
   scripted_shipping scene;
   scene.checkpoint_at(test::chain_of(8, "other").back(), {});

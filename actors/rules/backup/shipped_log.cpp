@@ -42,7 +42,8 @@ std::string shipped_log::objection_to(const log_run& run) const {
 void shipped_log::append(const log_run& run) {
   const auto& from = run.from;
   if (from.at.index > end_.at.index) {
-    if (gaps_.empty() || gaps_.back().entries.last != end_.at.index)
+    // A state at the end of a gap must not come to lie inside a longer one.
+    if (gaps_.empty() || gaps_.back().entries.last != end_.at.index || state_ == end_.at.index)
       gaps_.push_back(
           {{log_index{end_.at.index.value + 1}, {}}, end_.at.hash, {}, {end_.next_offset, {}}});
     auto& gap = gaps_.back();
@@ -70,11 +71,18 @@ bool shipped_log::lacks_for(const checkpoint& state) const {
 
 dropped_books shipped_log::gaps_up_to(log_index index) const {
   dropped_books books;
-  for (const auto& gap : gaps_)
-    if (gap.entries.last <= index) {
+  for (const auto& gap : gaps_) {
+    if (gap.entries.last > index)
+      break;
+    if (books.ranges.empty() ||
+        books.ranges.back().entries.last.value + 1 != gap.entries.first.value)
       books.ranges.push_back(gap);
-      books.messages += gap.offsets.end.value - gap.offsets.first.value;
-    }
+    auto& joined = books.ranges.back();
+    joined.entries.last = gap.entries.last;
+    joined.after = gap.after;
+    joined.offsets.end = gap.offsets.end;
+    books.messages += gap.offsets.end.value - gap.offsets.first.value;
+  }
   return books;
 }
 

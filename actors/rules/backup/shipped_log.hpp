@@ -39,9 +39,9 @@ public:
   void add_state(log_index at) { state_ = std::max(state_, at); }
 
   [[nodiscard]] const log_point& end() const { return end_; }
-  /// Ascending; adjacent gaps are merged.
+  /// Ascending; adjacent gaps are merged, unless a state lies between them.
   [[nodiscard]] const std::vector<dropped_range>& gaps() const { return gaps_; }
-  /// The gaps that end at or before `index`, as `begin_filling` and an audit take them.
+  /// The gaps that end at or before `index`, merged, as `begin_filling` and an audit take them.
   [[nodiscard]] dropped_books gaps_up_to(log_index index) const;
   /// The last entry of the last gap; 0: there is no gap.
   [[nodiscard]] log_index last_missing() const;
