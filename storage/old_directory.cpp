@@ -3,6 +3,7 @@
 
 #include "storage/generation.hpp"
 #include "storage/model/entry_header.hpp"
+#include "storage/model/pieces.hpp"
 #include "storage/segments/synced_mark.hpp"
 #include "storage/state_db.hpp"
 
@@ -75,6 +76,20 @@ bool is_in_use(const fs::path& directory) {
   return is_held;
 }
 
+/// An emptied generation leaves an entry twice, and pieces repeat parts of it.
+std::vector<log_place> merged(std::vector<log_place> all) {
+  std::ranges::sort(all, {}, [](const log_place& e) {
+    return std::tuple{e.at.index, e.at.written, e.at.hash, e.offsets.first};
+  });
+  std::vector<log_place> log;
+  for (const auto& each : all)
+    if (!log.empty() && log.back().at == each.at && each.offsets.first <= log.back().offsets.end)
+      log.back().offsets.end = std::max(log.back().offsets.end, each.offsets.end);
+    else
+      log.push_back(each);
+  return log;
+}
+
 class old_reader {
 public:
   /// Set: entries are read with their bodies, and are not listed.
@@ -109,14 +124,8 @@ public:
   }
 
   old_directory end() {
-    const auto place = [](const log_place& e) {
-      return std::tuple{e.at.index, e.at.written, e.at.hash};
-    };
-    for (auto& [id, log] : told_.logs) {
-      std::ranges::sort(log, {}, place);
-      const auto equal = std::ranges::unique(log, {}, place); // left by an emptied generation
-      log.erase(equal.begin(), equal.end());
-    }
+    for (auto& [id, log] : told_.logs)
+      log = merged(std::move(log));
     return std::move(told_);
   }
 
@@ -132,9 +141,19 @@ private:
     if (!is_whole && leveldb::RepairDB(path, levels_.journal_options()).ok())
       opened = generation::existing(levels_, open_, folder.path(), number, kind);
     if (opened && seen)
-      return show_entries(**opened, synced);
+      return show_entries(**opened, synced, seen);
     if (!opened || (!read_table(**opened) && !read_entries(**opened, synced)) || !is_whole)
       told_.unread.push_back(from.string());
+    if (opened) // a table does not say which entries are pieces
+      show_entries(**opened, synced, [this](const entry& e) { add_carried(e); });
+  }
+
+  void add_carried(const entry& e) {
+    if (e.kind != entry_kind::piece)
+      return;
+    if (const auto runs = decode_piece_runs(e.body.view()))
+      for (const auto& each : *runs)
+        told_.logs[e.partition].push_back({each.entry, each.offsets, std::nullopt});
   }
 
   void add(partition_id id, const table_entry& e) {
@@ -182,11 +201,12 @@ private:
     return read && is_whole;
   }
 
-  void show_entries(generation& from, std::uint64_t synced) {
-    const auto take = [this](const found_entry& e) {
+  static void show_entries(generation& from, std::uint64_t synced,
+                           const std::function<void(const entry&)>& visit) {
+    const auto take = [&visit](const found_entry& e) {
       if (!e.damage)
         if (const auto whole = decode_entry(e.bytes); whole)
-          seen(*whole);
+          visit(*whole);
       return result<void>{};
     };
     // The caller knows from the list which entries are missing.

@@ -15,7 +15,8 @@
 namespace waybill {
 
 struct old_directory {
-  /// Entries with messages, ascending by index. If two share an index, one is of an ended copy.
+  /// Entries with messages, ascending by index. If two differ at one index, one is of an ended
+  /// copy. Of an entry that only compaction's pieces still have, each run of messages is listed.
   std::map<partition_id, std::vector<log_place>> logs;
   /// The topics' records that a single node keeps itself, by key; a cluster has them in ZooKeeper.
   std::vector<std::pair<std::string, std::string>> topics;

@@ -28,7 +28,7 @@ add_library(waybill_commands STATIC
   all_commands.cpp command.cpp common/queue_names.cpp
   alarms/alarms.cpp alarms/node_alarms.cpp
   amqp/amqp.cpp amqp/lists.cpp amqp/vhosts.cpp
-  audit/audit.cpp audit/edges_text.cpp audit/lost.cpp audit/lost_messages.cpp audit/prepared_lines.cpp audit/trace.cpp
+  audit/audit.cpp audit/edges_text.cpp audit/lost.cpp audit/line_spool.cpp audit/lost_messages.cpp audit/prepared_lines.cpp audit/trace.cpp
   audit/discards_text.cpp
   audit/receipts_input.cpp audit/record_verifier.cpp audit/trace_text.cpp audit/verify.cpp
   backup/backup_run.cpp backup/backup_verify.cpp backup/commands.cpp

@@ -88,7 +88,7 @@ foreach(subject IN ITEMS command_line administration alarms bench service compre
                          cluster_command cut_log cut_table rolling_restart partition_away operations ends
                          restored streams trace waiting adopt backlog full_disk lost journal_end first_format
   metrics metadata_rows node_life one_cut archive_safety restore_until silent_dns
-  daily_use damaged_checkpoint
+  after_restore daily_use damaged_checkpoint
   restored_version racks definitions
   browse amqp_command
   audit_discards

@@ -127,17 +127,17 @@ private:
           "The topic with the id " + std::to_string(id.topic.value) +
           " was skipped because its name is unknown: it was deleted, or created after the backup.");
     const auto now = std::ranges::find(topics_, id.topic.value, &topic_info::id);
-    if (now != topics_.end() &&
-        (id.number >= now->partitions.size() || now->partitions[id.number].state != "leading"))
+    // The topic or the partition may have been added after the backup.
+    const bool exists = now != topics_.end() && id.number < now->partitions.size();
+    if (exists && now->partitions[id.number].state != "leading")
       return note(partition_text(name, id.number) +
                   " has no leader and was not compared: try again when it has one.");
     // An entry's hash covers all earlier entries. So nothing is lost before the last entry that the
     // log has.
     auto lost = log.end();
     while (lost != log.begin() &&
-           (now == topics_.end() ||
-            !is_in_log(depot_,
-                       {name, id.number, std::prev(lost)->offsets.first, std::prev(lost)->at})))
+           (!exists || !is_in_log(depot_, {name, id.number, std::prev(lost)->offsets.first,
+                                           std::prev(lost)->at})))
       --lost;
     if (lost != log.end() && !s_.topic.empty())
       to_write_[id].assign(lost, log.end());

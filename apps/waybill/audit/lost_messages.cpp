@@ -1,6 +1,7 @@
 // The journal does not hold entries in their order, so their lines wait in a temporary file.
 #include "apps/waybill/audit/lost_messages.hpp"
 
+#include "apps/waybill/audit/line_spool.hpp"
 #include "apps/waybill/audit/prepared_lines.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "net/admin/message_json.hpp"
@@ -9,10 +10,6 @@
 #include "storage/model/transaction_entries.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <cstdio>
-#include <cstring>
-#include <memory>
 
 namespace waybill::cli {
 
@@ -63,36 +60,6 @@ std::optional<std::string> import_lines(const std::string& topic, const entry& e
 
 namespace {
 
-class line_spool {
-public:
-  struct piece {
-    off_t at = 0;
-    std::size_t bytes = 0;
-  };
-
-  piece add(const std::string& lines) {
-    if (!file_ || std::fwrite(lines.data(), 1, lines.size(), file_.get()) != lines.size())
-      throw spool_error();
-    return {std::exchange(end_, end_ + static_cast<off_t>(lines.size())), lines.size()};
-  }
-  std::string read(piece which) {
-    std::string lines(which.bytes, '\0');
-    if (::fseeko(file_.get(), which.at, SEEK_SET) != 0 ||
-        std::fread(lines.data(), 1, lines.size(), file_.get()) != lines.size())
-      throw spool_error();
-    return lines;
-  }
-
-private:
-  static output_error spool_error() {
-    return output_error{std::string{"The messages do not fit into a temporary file: "} +
-                        std::strerror(errno) + "."};
-  }
-
-  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{std::tmpfile(), std::fclose};
-  off_t end_ = 0;
-};
-
 /// The decisions in an old journal of one partition, which may still hold tails that were replaced.
 class journal_decisions {
 public:
@@ -129,48 +96,92 @@ class lost_entries {
 public:
   explicit lost_entries(lost_selection wanted) : wanted_{wanted} {}
 
-  void add(const std::string& topic, const entry& e) {
+  /// @param first the first lost entry of its partition
+  void add(const std::string& topic, const entry& e, log_index first) {
     decisions_[e.partition].add(e);
+    if (e.kind == entry_kind::piece)
+      return carried_.add(topic, e, first);
     if (e.message_count == 0 || found_.contains(e.hash))
       return;
     if (!is_publish(e.kind))
-      found_.emplace(e.hash, spooled{e.kind, {}});
+      found_.emplace(e.hash, spooled{e.kind, e.stamped, {}});
     else if (const auto lines = import_lines(topic, e))
-      found_.emplace(e.hash, spooled{e.kind, spool_.add(*lines)});
+      found_.emplace(e.hash, spooled{e.kind, e.stamped, spool_.add(*lines)});
   }
 
-  void write(partition_id partition, const std::vector<log_place>& places, written_messages& sum) {
-    const auto& journal = decisions_[partition];
-    const logged_decisions decided = journal.replay(), none{};
-    for (const auto& each : places) {
-      const auto count = each.offsets.end.value - each.offsets.first.value;
-      const auto own = found_.find(each.at.hash);
-      if (own == found_.end() || !is_publish(own->second.kind)) {
-        (own == found_.end() ? sum.unreadable : sum.redriven) += count;
-        continue;
+  /// Each partition in its order, and all of them by time, because a key changes its partition when
+  /// a topic grows.
+  [[nodiscard]] written_messages write(const std::map<partition_id, std::vector<log_place>>& lost) {
+    struct turn {
+      wall_time at;
+      partition_id partition;
+      const log_place* place = nullptr;
+    };
+    std::vector<turn> turns;
+    std::map<partition_id, logged_decisions> decided;
+    for (const auto& [partition, places] : lost) {
+      decided.emplace(partition, decisions_[partition].replay());
+      for (wall_time at{}; const auto& each : places) {
+        if (const auto own = found_.find(each.at.hash); own != found_.end())
+          at = std::max(at, own->second.stamped);
+        turns.push_back({at, partition, &each});
       }
-      auto lines = spool_.read(own->second.lines);
-      const auto& outcomes = journal.is_replaced(each.at) ? none : decided; // offsets were reused
-      const auto sorted = own->second.kind == entry_kind::prepared
-                              ? outcomes.sort(lines, each.offsets.first)
-                              : sorted_lines{.committed = {std::move(lines), count}};
-      const auto& chosen =
-          wanted_ == lost_selection::committed ? sorted.committed : sorted.undecided;
-      print(chosen.lines);
-      sum.written += chosen.messages;
-      sum.undecided += sorted.undecided.messages;
-      sum.rolled_back += sorted.rolled_back;
     }
+    std::ranges::stable_sort(turns, {}, &turn::at);
+    written_messages sum;
+    const logged_decisions none{}; // for a replaced tail, whose offsets were reused
+    for (const auto& [at, partition, place] : turns)
+      write(*place, decisions_[partition].is_replaced(place->at) ? none : decided.at(partition),
+            sum);
+    return sum;
   }
 
 private:
   struct spooled {
     entry_kind kind = entry_kind::messages;
-    line_spool::piece lines; ///< only of a publish
+    wall_time stamped{};
+    line_spool::extent lines; ///< only of a publish
   };
+
+  void write(const log_place& place, const logged_decisions& outcomes, written_messages& sum) {
+    const auto count = place.offsets.end.value - place.offsets.first.value;
+    const auto own = found_.find(place.at.hash);
+    if (own == found_.end()) {
+      sum.unreadable += count - write_carried(place, sum);
+      return;
+    }
+    if (!is_publish(own->second.kind)) {
+      sum.redriven += count;
+      return;
+    }
+    auto lines = spool_.read(own->second.lines);
+    const auto sorted = own->second.kind == entry_kind::prepared
+                            ? outcomes.sort(lines, place.offsets.first)
+                            : sorted_lines{.committed = {std::move(lines), count}};
+    const auto& chosen = wanted_ == lost_selection::committed ? sorted.committed : sorted.undecided;
+    print(chosen.lines);
+    sum.written += chosen.messages;
+    sum.undecided += sorted.undecided.messages;
+    sum.rolled_back += sorted.rolled_back;
+  }
+
+  /// Compaction carries only committed messages. @returns how many of these it has
+  std::uint64_t write_carried(const log_place& place, written_messages& sum) {
+    import_text text;
+    carried_.for_each(place.offsets, place.at.hash, [&text](const std::string& line) {
+      text.lines += line;
+      ++text.messages;
+    });
+    if (wanted_ == lost_selection::committed) {
+      print(text.lines);
+      sum.written += text.messages;
+    }
+    return text.messages;
+  }
 
   const lost_selection wanted_;
   line_spool spool_;
+  carried_lines carried_;
   std::map<hash128, spooled> found_;
   std::map<partition_id, journal_decisions> decisions_;
 };
@@ -185,14 +196,11 @@ written_messages write_lost_messages(const std::filesystem::path& directory,
   const auto read = read_old_entries(directory, [&](const entry& e) {
     const auto log = lost.find(e.partition);
     if (log != lost.end() && e.index >= log->second.front().at.index)
-      found.add(topic, e);
+      found.add(topic, e, log->second.front().at.index);
   });
   if (!read)
     throw client_error{read.error()};
-  written_messages sum;
-  for (const auto& [id, places] : lost)
-    found.write(id, places, sum);
-  return sum;
+  return found.write(lost);
 }
 
 } // namespace waybill::cli

@@ -35,7 +35,8 @@ up to 5 seconds, or --timeout. Then that partition ends there and the exit statu
 later run continues with that message.
 
 If FILE exists, the export is appended to it: the same command resumes an interrupted run, or adds
-the messages published since. It stops after the messages that existed when it started.
+the messages published since. It stops after the messages that existed when it started. A file from
+before a restore, or from another topic of that name, is refused.
 
 Exit status: 0 everything was written; 1 something is missing, as the error message explains.)";
 
@@ -58,7 +59,7 @@ public:
     client depot = c_.connect();
     const auto topic = depot.describe_topic(s_.topic);
     if (before_.messages > 0)
-      must_be_the_same(topic);
+      must_be_the_same(depot, topic);
     for (const auto& [partition, place] : before_.places)
       if (const auto& its = topic.partitions.at(partition).compaction;
           its.removed > 0 && place < its.horizon)
@@ -139,18 +140,40 @@ private:
     out_.emplace(s_.file, output_file::opening::go_on);
   }
 
-  /// A topic that was deleted and made again has other messages under the same ids.
-  void must_be_the_same(const topic_info& topic) const {
+  /// After a restore, or in another topic of that name, other messages have the same ids.
+  void must_be_the_same(client& cluster, const topic_info& topic) const {
     bool is_same = topic.created <= before_.written;
     for (const auto& [partition, place] : before_.places)
       is_same = is_same && partition < topic.partitions.size() &&
                 (topic.partitions[partition].state == "offline" ||
-                 place <= topic.partitions[partition].next_offset);
+                 (place <= topic.partitions[partition].next_offset &&
+                  has_same_past(cluster, partition, place)));
     if (!is_same)
       throw client_error{
           {ec::bad_argument, "`" + s_.file +
                                  "` has messages of an earlier topic that was also named " +
-                                 s_.topic + ": use another file."}};
+                                 s_.topic + ", or from before a restore: use another file."}};
+  }
+
+  /// Compares the time of the file's last message with the log's. If the log has dropped that
+  /// message, the one before it must not be newer.
+  [[nodiscard]] bool has_same_past(client& cluster, std::uint32_t partition,
+                                   message_offset place) const {
+    const auto published = before_.last_published.find(partition);
+    for (auto end = place; published != before_.last_published.end() && end > message_offset{};) {
+      const auto page = cluster.browse_page(s_.topic, partition,
+                                            {.from = browse_question::start::before,
+                                             .offset = end,
+                                             .messages_max = 1,
+                                             .only_places = true});
+      if (!page.messages.empty()) {
+        const auto& last = page.messages.back();
+        return after(last.offset) == place ? last.published == published->second
+                                           : last.published <= published->second;
+      }
+      end = page.first < end ? page.first : message_offset{};
+    }
+    return true;
   }
 
   browse_options options() {

@@ -2,6 +2,8 @@
 #include "apps/waybill/export/export_file.hpp"
 
 #include "apps/waybill/common/text.hpp"
+#include "config/moments.hpp"
+#include "net/admin/json.hpp"
 #include "net/admin/letter_id.hpp"
 
 #include <cerrno>
@@ -27,6 +29,13 @@ std::optional<letter_id> id_of(std::string_view line, const std::string& topic) 
   return place && place->topic == topic ? std::optional{place->id} : std::nullopt;
 }
 
+std::optional<wall_time> published_of(const std::string& line) {
+  const auto object = try_parse_json(line);
+  const auto found = object.find("published");
+  return found != object.end() && found->is_string() ? parse_time(found->get<std::string>())
+                                                     : std::nullopt;
+}
+
 } // namespace
 
 result<exported> continue_export(const std::string& path, const std::string& topic) {
@@ -38,6 +47,7 @@ result<exported> continue_export(const std::string& path, const std::string& top
   if (!in)
     return failure{ec::not_found, "`" + path + "` cannot be read: " + std::strerror(errno) + "."};
   std::uint64_t bytes = 0;
+  std::map<std::uint32_t, std::uint64_t> last_lines; // where each partition's begins
   std::string line;
   while (std::getline(in, line)) {
     const auto whole = record_begins.substr(0, line.size());
@@ -49,8 +59,14 @@ result<exported> continue_export(const std::string& path, const std::string& top
                                            path + "` is not an exported message of topic " + topic +
                                            "; use another file, or move this one away."};
     ++found.messages;
-    bytes += line.size() + 1;
+    last_lines[id->partition] = std::exchange(bytes, bytes + line.size() + 1);
     found.places[id->partition] = after(id->offset);
+  }
+  for (const auto& [partition, begin] : last_lines) {
+    in.clear();
+    std::getline(in.seekg(static_cast<std::streamoff>(begin)), line);
+    if (const auto at = published_of(line))
+      found.last_published[partition] = *at;
   }
   in.close();
   struct stat about {};

@@ -12,8 +12,9 @@ namespace waybill::cli {
 
 struct exported {
   std::uint64_t messages = 0;
-  std::map<std::uint32_t, message_offset> places; ///< by partition: behind the last message
-  wall_time written{};                            ///< when the file was last changed
+  std::map<std::uint32_t, message_offset> places;      ///< by partition: behind the last message
+  wall_time written{};                                 ///< when the file was last changed
+  std::map<std::uint32_t, wall_time> last_published{}; ///< by partition: of its last message
 };
 
 /// Cuts a last line that was not written whole. A missing file or a pipe gives nothing.

@@ -216,6 +216,11 @@ std::vector<partition_id> definitions::partitions() const {
   return all;
 }
 
+bool definitions::has(partition_id partition) const {
+  const auto found = topics.find(partition.topic);
+  return found != topics.end() && partition.number < found->second.record.partitions;
+}
+
 std::string definitions::name_of(partition_id partition) const {
   const auto found = topics.find(partition.topic);
   return partition_text(found == topics.end() ? std::to_string(partition.topic.value)

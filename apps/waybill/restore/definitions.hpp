@@ -44,6 +44,7 @@ struct definitions {
   /// Of `topics`, without those that are deleted or in the trash.
   [[nodiscard]] std::size_t topics_in_use() const;
   [[nodiscard]] std::vector<partition_id> partitions() const;
+  [[nodiscard]] bool has(partition_id partition) const;
   /// `TOPIC/NUMBER`; a topic that is not here is called by its id.
   [[nodiscard]] std::string name_of(partition_id partition) const;
 };

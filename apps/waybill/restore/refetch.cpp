@@ -2,6 +2,7 @@
 // removal, the marker's. A start repeats everything after the first.
 #include "apps/waybill/restore/refetch.hpp"
 
+#include "apps/waybill/audit/line_spool.hpp"
 #include "apps/waybill/audit/lost_messages.hpp"
 #include "apps/waybill/audit/prepared_lines.hpp"
 #include "apps/waybill/backup/archive_reader.hpp"
@@ -56,27 +57,6 @@ void replace_from(base_reader& spool, target& into) {
   require(work.write(into.data(), into.builder(), steady_now(),
                      [](std::size_t) { return result<void>{}; }));
   require(remove_base(spool.folder()));
-}
-
-/// The first of the standby's entries that the source lacks. Those before it are a common prefix.
-log_index first_diverged(const store& data, const partition_ref& partition,
-                         shipping_source& source) {
-  const auto source_has = [&](const log_position& at) {
-    const auto slice = source.read_log(partition, at);
-    if (!slice) // its code could be taken for one of the standby's own store
-      require(failure{ec::unreachable, slice.error().detail});
-    return slice->diverged.empty();
-  };
-  std::uint64_t low = 1, high = value_of(data.current(partition.id)).last.index.value;
-  while (low <= high) {
-    const auto middle = low + (high - low) / 2;
-    const auto own = value_of(data.read(partition.id, log_index{middle}, 1));
-    if (!own.empty() && source_has(position_of(own.front())))
-      low = own.front().index.value + 1;
-    else
-      high = middle - 1;
-  }
-  return log_index{low};
 }
 
 void for_each_entry(const store& data, partition_id partition, log_index next,
@@ -153,26 +133,57 @@ void refetch::recover(target& into) {
   fs::remove_all(folder, absent);
 }
 
-std::string save_diverged(target& from, const partition_ref& partition, shipping_source& source) {
+log_index first_diverged(const store& data, const partition_ref& partition,
+                         shipping_source& source) {
+  const auto source_has = [&](const log_position& at) {
+    const auto slice = source.read_log(partition, at);
+    if (!slice) // its code could be taken for one of the standby's own store
+      require(failure{ec::unreachable, slice.error().detail});
+    return slice->diverged.empty();
+  };
+  std::uint64_t low = 1, high = value_of(data.current(partition.id)).last.index.value;
+  while (low <= high) {
+    const auto middle = low + (high - low) / 2;
+    const auto own = value_of(data.read(partition.id, log_index{middle}, 1));
+    if (!own.empty() && source_has(position_of(own.front())))
+      low = own.front().index.value + 1;
+    else
+      high = middle - 1;
+  }
+  return log_index{low};
+}
+
+std::string save_diverged(target& from, const partition_ref& partition, log_index first) {
   const auto& data = from.data();
-  const auto first = first_diverged(data, partition, source);
   const auto stem = (made_folder(from, diverged_folder) /
                      (partition.topic + "-" + std::to_string(partition.id.number) + "-" +
                       to_string(value_of(data.current(partition.id)).last.hash).substr(0, 8)))
                         .string();
   logged_decisions decided;
-  for_each_entry(data, partition.id, first, [&decided](const entry& e) { decided.read(e); });
+  carried_lines carried;
+  for_each_entry(data, partition.id, first, [&](const entry& e) {
+    decided.read(e);
+    if (e.kind == entry_kind::piece)
+      carried.add(partition.topic, e, first);
+  });
   saved_file committed{stem + ".jsonl"}, undecided{stem + ".undecided"};
+  message_offset next{};
+  const auto save_carried_before = [&](message_offset end) {
+    carried.for_each({next, end}, {}, [&](const std::string& line) { committed.add({line, 1}); });
+  };
   for_each_entry(data, partition.id, first, [&](const entry& e) {
     auto lines = is_publish(e.kind) ? import_lines(partition.topic, e) : std::nullopt;
     if (!lines)
       return;
+    save_carried_before(e.first_offset);
+    next = offsets_of(e).end;
     if (e.kind != entry_kind::prepared)
       return committed.add({*std::move(lines), e.message_count});
     const auto sorted = decided.sort(*lines, e.first_offset);
     committed.add(sorted.committed);
     undecided.add(sorted.undecided);
   });
+  save_carried_before(message_offset{UINT64_MAX});
   std::string text = "The standby has no message that the source lacks.";
   if (committed.finish())
     text = "The source lacks " + counted(committed.messages, "message") + ", now saved in `" +

@@ -35,9 +35,12 @@ private:
   bool is_fetched_ = false;
 };
 
-/// Writes the messages that only the standby has into a file for `waybill import`, synced.
+/// The first of the standby's entries that the source lacks. Those before it are a common prefix.
+[[nodiscard]] log_index first_diverged(const store& data, const partition_ref& partition,
+                                       shipping_source& source);
+/// Writes the messages of the entries from `first` on into a file for `waybill import`, synced.
 /// @returns a sentence about that
-std::string save_diverged(target& from, const partition_ref& partition, shipping_source& source);
+std::string save_diverged(target& from, const partition_ref& partition, log_index first);
 /// The folder of those files; empty: it has none.
 [[nodiscard]] std::string diverged_files(const target& in);
 

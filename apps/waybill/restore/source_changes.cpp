@@ -5,6 +5,18 @@
 
 namespace waybill::cli::restoring {
 
+void keep_partition_counts(const definitions& own, const std::vector<source_topic>& listed,
+                           definitions& source) {
+  std::map<topic_id, std::size_t> served;
+  for (const auto& each : listed)
+    served[each.id] = each.partitions.size();
+  for (auto& [id, theirs] : source.topics)
+    if (const auto ours = own.topics.find(id);
+        ours != own.topics.end() &&
+        (source.is_recovering || served[id] != theirs.record.partitions))
+      raise_counts(theirs.record, counts_of(ours->second.record));
+}
+
 result<definitions> follow_source(const definitions& own, definitions source, wall_time now,
                                   const std::function<bool(const known_topic&)>& is_worth_keeping) {
   const bool shares_topic = std::ranges::any_of(
@@ -14,8 +26,6 @@ result<definitions> follow_source(const definitions& own, definitions source, wa
                    "the source has none of the standby's topics, so it may be another cluster, or "
                    "have lost its data; to follow it anyway, use an empty directory"};
   for (const auto& [id, each] : own.topics) {
-    if (const auto theirs = source.topics.find(id); theirs != source.topics.end())
-      raise_counts(theirs->second.record, counts_of(each.record)); // ZooKeeper may be set back
     const auto expiry = own.deleted.find(id);
     const bool is_news = expiry == own.deleted.end();
     if (source.topics.contains(id) || (is_news ? !is_worth_keeping(each) : expiry->second <= now))

@@ -52,7 +52,7 @@ standby::standby(target& into, handlers on) : into_{into}, on_{std::move(on)} {
   if (!own_.migrated.empty()) // before an entry raises the format
     own_.write(into_.data());
   for (const auto& [id, found] : into_.data().recovered())
-    if (!own_.topics.contains(id.topic)) // a kill came between the replica and its record
+    if (!own_.has(id)) // a kill came between the replica and its record
       require(into_.data().end_copy(id));
   open_replicas();
   update_marker();
@@ -94,7 +94,7 @@ standby_round standby::follow(standby_source& source, catalog_read catalog) {
       catalog == catalog_read::always ||
       std::ranges::any_of(*listed, [this](const source_topic& each) {
         return !is_live(each.id) || each.name != own_.topics.at(each.id).name ||
-               each.partitions.size() > own_.topics.at(each.id).record.partitions;
+               each.partitions.size() != own_.topics.at(each.id).record.partitions;
       })) {
     follow_catalog(source, *listed);
     is_catalog_fresh_ = round_.stale_catalog.empty();
@@ -152,7 +152,11 @@ void standby::follow_catalog(standby_source& source, const std::vector<source_to
     return;
   }
   const auto is_expired = [now = this_moment()](const auto& each) { return each.second <= now; };
-  if (taken_ == *records && std::ranges::none_of(own_.deleted, is_expired))
+  const auto has_shrunk = [this](const source_topic& each) {
+    return is_live(each.id) && each.partitions.size() < own_.topics.at(each.id).record.partitions;
+  };
+  if (taken_ == *records && std::ranges::none_of(own_.deleted, is_expired) &&
+      std::ranges::none_of(listed, has_shrunk))
     return;
   auto theirs = definitions::parse(*records);
   if (!theirs.unreadable.empty()) { // it must not be taken for deleted
@@ -171,6 +175,7 @@ void standby::follow_catalog(standby_source& source, const std::vector<source_to
     round_.stale_catalog = emptied.error().detail;
     return;
   }
+  keep_partition_counts(own_, listed, theirs);
   auto next = value_of(
       follow_source(own_, std::move(theirs), this_moment(), [this, &emptied](const known_topic& t) {
         return !emptied->contains(t.record.id) && holds_messages(t);
@@ -187,9 +192,12 @@ void standby::follow_catalog(standby_source& source, const std::vector<source_to
 
 /// A record never names a replica that the store lacks.
 void standby::take_catalog(definitions next) {
+  for (const auto id : own_.partitions())
+    if (next.topics.contains(id.topic) && !next.has(id))
+      on_.diverged("The source no longer has " + own_.name_of(id) + ". " +
+                   save_diverged(into_, {own_.topics.at(id.topic).name, id}, log_index{1}));
   for (const auto id : next.partitions())
-    if (const auto known = own_.topics.find(id.topic);
-        known == own_.topics.end() || id.number >= known->second.record.partitions)
+    if (!own_.has(id))
       into_.open(id);
   round_.has_changed = next.write(into_.data(), this_moment());
   const auto before = std::exchange(own_, std::move(next));
@@ -207,10 +215,11 @@ void standby::take_catalog(definitions next) {
                own_.topics.at(id).name +
                (expires == wall_time::max() ? "." : " until " + iso_time(expires) + "."));
   std::erase_if(refetches_, [this](const auto& each) {
-    return !is_live(each.first.topic) && !each.second.is_fetched();
+    return (!is_live(each.first.topic) || !own_.has(each.first)) && !each.second.is_fetched();
   });
   for (const auto id : before.partitions())
-    if (!own_.topics.contains(id.topic)) {
+    if (!own_.has(id)) {
+      unread_.was_read(id);
       into_.builder().close(id);
       require(into_.data().end_copy(id));
     }
@@ -320,8 +329,9 @@ shipping_outcome standby::follow_partition(standby_source& source, const shippin
     return waits_for_refetch();
   require(flush());
   if (!has_met_gap_)
-    on_.diverged(own_.name_of(id) + " has diverged: " + sentence(outcome->detail) + " " +
-                 save_diverged(into_, goal.partition, source));
+    on_.diverged(
+        own_.name_of(id) + " has diverged: " + sentence(outcome->detail) + " " +
+        save_diverged(into_, goal.partition, first_diverged(into_.data(), goal.partition, source)));
   else if (shipped_ != log_index{})
     on_.note(own_.name_of(id) + " is fetched again, because the source has deleted settled "
                                 "entries before the standby read them.");
