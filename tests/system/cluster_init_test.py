@@ -106,6 +106,9 @@ def an_existing_ensemble_is_used() -> None:
     tunnel = Path("d/n1/stunnel.conf").read_text()
     must("each server is verified", "checkHost = z1\n" in tunnel and "checkIP = 10.0.0.9\n" in tunnel, tunnel)
     must("by its own CA", Path("d/n1/zookeeper-ca.crt").read_text() == Path("c/ca.crt").read_text())
+    run(*INIT, "named", *THREE)
+    must("the tunnel of a named machine needs no IPv6",
+         "accept = :::2281\naccept = 0.0.0.0:2281\n" in Path("named/n3/stunnel.conf").read_text())
 
 
 def the_directory_stays_text() -> None:

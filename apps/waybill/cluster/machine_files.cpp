@@ -60,13 +60,15 @@ std::string own_tunnels(const inventory& cluster, std::size_t index) {
       text += tunnel_to(i, {server.hosts.front(), tunnel_port},
                         authority + "checkHost = " + server.name + "\n");
   }
-  // A name may resolve to either family, and `::` accepts both.
+  if (index >= cluster.zookeeper_servers)
+    return text;
+  // A name may resolve to either family. `::` accepts both where the kernel has IPv6, and stunnel
+  // needs only one of a service's addresses.
+  const auto port = std::to_string(tunnel_port) + "\n";
   const bool is_ipv4 =
       cluster.machines[index].hosts.front().find_first_not_of("0123456789.") == std::string::npos;
-  if (index < cluster.zookeeper_servers)
-    text += std::string{"\n[zookeeper]\naccept = "} + (is_ipv4 ? "0.0.0.0:" : ":::") +
-            std::to_string(tunnel_port) + "\nconnect = 127.0.0.1:" + local_port(index) + "\n" +
-            authority;
+  text += "\n[zookeeper]\n" + (is_ipv4 ? "" : "accept = :::" + port) + "accept = 0.0.0.0:" + port +
+          "connect = 127.0.0.1:" + local_port(index) + "\n" + authority;
   return text;
 }
 
