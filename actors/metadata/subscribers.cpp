@@ -24,13 +24,12 @@ void metadata_subscribers::send(const versioned_list& changes, const metadata_st
     }
     const bool is_first_list = std::exchange(each.is_listed, news.is_listed) != news.is_listed;
     const bool has_new_status = std::exchange(each.status, status) != status && !each.owner;
-    if (!news.records.empty()) {
-      const auto waiting = std::make_shared<waiters>();
-      each.unapplied = waiting;
-      news.unapplied = waiting;
-    }
-    if (is_first_list || has_new_status || !news.records.empty())
-      each.handler(std::move(news));
+    if (!is_first_list && !has_new_status && news.records.empty())
+      continue;
+    const auto waiting = std::make_shared<waiters>();
+    each.unapplied = waiting;
+    news.unapplied = waiting;
+    each.handler(std::move(news));
   }
 }
 

@@ -21,7 +21,7 @@ public:
   void remove(const caf::actor_addr& owner);
   /// Sends each subscriber its changes, or its first list once there is one.
   void send(const versioned_list& changes, const metadata_status& status);
-  /// Calls `at_once` if the subscribers have applied all records so far. Otherwise it calls `later`
+  /// Calls `at_once` if the subscribers have applied all news so far. Otherwise it calls `later`
   /// when they have, on any thread.
   void when_applied(const std::function<void()>& at_once, std::function<void()> later);
 
@@ -34,7 +34,7 @@ private:
     caf::actor_addr owner;
     bool is_listed = false;
     std::optional<metadata_status> status{}; ///< the last that it was sent
-    std::weak_ptr<waiters> unapplied{};      ///< of its last records
+    std::weak_ptr<waiters> unapplied{};      ///< of its last news
   };
 
   lister list_;

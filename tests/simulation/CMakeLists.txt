@@ -51,14 +51,14 @@ waybill_program_test(simulate_topics_command PROGRAMS waybill-simulate-topics
 
 # The metadata has a world of its own: its histories need no partitions.
 add_library(waybill_metadata_simulation STATIC metadata_clients.cpp metadata_history.cpp metadata_trash.cpp
-            metadata_world.cpp)
+            metadata_world.cpp lease_history.cpp lease_world.cpp)
 target_link_libraries(waybill_metadata_simulation PUBLIC waybill_records waybill_amqp_rules waybill_kafka_rules
                       nlohmann_json::nlohmann_json)
 target_compile_options(waybill_metadata_simulation PRIVATE ${WAYBILL_LIGHTLY_OPTIMISED})
 add_executable(waybill-simulate-metadata metadata_main.cpp)
 target_link_libraries(waybill-simulate-metadata PRIVATE waybill_metadata_simulation waybill_history_program)
 target_compile_options(waybill-simulate-metadata PRIVATE ${WAYBILL_UNOPTIMISED})
-waybill_test(metadata_test SOURCES metadata_history_test.cpp metadata_stories_test.cpp
+waybill_test(metadata_test SOURCES metadata_history_test.cpp metadata_stories_test.cpp lease_stories_test.cpp
              LIBRARIES waybill_metadata_simulation)
 waybill_program_test(simulate_metadata_command COMMAND waybill-simulate-metadata --seed 1000 --histories 100
                      PROGRAMS waybill-simulate-metadata)

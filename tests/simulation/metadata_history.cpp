@@ -3,6 +3,7 @@
 #include "metadata_history.hpp"
 
 #include "actors/access/user_records.hpp"
+#include "lease_history.hpp"
 #include "metadata_clients.hpp"
 
 #include <algorithm>
@@ -229,13 +230,20 @@ private:
 
 history_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,
                                      std::ostream* trace) {
+  history_outcome outcome;
+  const bool is_of_leases = planted >= answer_before_propagated;
+  if (planted == none || is_of_leases)
+    outcome = run_lease_history(seed, planted, trace);
+  if (outcome.broken || is_of_leases)
+    return outcome;
   metadata_history history{seed, planted, trace};
   try {
     history.run();
-    return {std::nullopt, std::move(history.sightings)};
   } catch (const broken_metadata_promise& e) {
-    return {e.what(), std::move(history.sightings)};
+    outcome.broken = e.what();
   }
+  outcome.sightings.merge(history.sightings);
+  return outcome;
 }
 
 } // namespace waybill::simulation

@@ -21,10 +21,14 @@ enum class metadata_mistake : std::uint8_t {
   discards_do_not_pause,
   answer_before_stored,
   removed_nodes_count,
-  evicts_on_outdated_record
+  evicts_on_outdated_record,
+  // Of leases:
+  answer_before_propagated,
+  confirm_before_applied,
+  leases_not_reported
 };
 /// By their numbers.
-inline constexpr std::array<std::string_view, 10> metadata_mistake_names{
+inline constexpr std::array<std::string_view, 13> metadata_mistake_names{
     "none",
     "coordinator-always-wins",
     "revision-by-clock-alone",
@@ -34,9 +38,12 @@ inline constexpr std::array<std::string_view, 10> metadata_mistake_names{
     "discards-do-not-pause",
     "answer-before-stored",
     "removed-nodes-count",
-    "evicts-on-outdated-record"};
+    "evicts-on-outdated-record",
+    "answer-before-propagated",
+    "confirm-before-applied",
+    "leases-not-reported"};
 
-/// @param trace gets a line for each event; may be null
+/// Also runs the seed's history of leases. @param trace gets a line for each event; may be null
 [[nodiscard]] history_outcome run_metadata_history(std::uint64_t seed, metadata_mistake planted,
                                                    std::ostream* trace = nullptr);
 

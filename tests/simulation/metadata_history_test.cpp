@@ -14,8 +14,10 @@ TEST_CASE("every confirmed change of the metadata holds, whatever ZooKeeper and 
     for (const auto& [name, times] : found.sightings)
       seen[name] += times;
   }
-  for (const auto* const fault : {"ZooKeeper is emptied", "ZooKeeper is rolled back",
-                                  "a node is wiped", "a node is added", "a node is removed"})
+  for (const auto* const fault :
+       {"ZooKeeper is emptied", "ZooKeeper is rolled back", "a node is wiped", "a node is added",
+        "a node is removed", "a node without ZooKeeper has a change", "a node has no lease",
+        "ZooKeeper is down for all"})
     CHECK(seen[fault] >= 50);
   for (const auto* const step :
        {"a topic is restored", "a deleted topic is evicted", "a node in doubt keeps its trash"})
@@ -25,8 +27,10 @@ TEST_CASE("every confirmed change of the metadata holds, whatever ZooKeeper and 
 TEST_CASE("rare histories of the metadata keep their promises") {
   // Changed and changed back without revisions; a new node is stopped before its first marker; a
   // deleted topic with a later clock; a node is stopped between its answer and its removals;
-  // ZooKeeper is rolled back to that moment.
-  const auto seed = GENERATE(1'021'276U, 1'052'299U, 1'056'974U, 1'067'816U, 97'944U, 1'197U);
+  // ZooKeeper is rolled back to that moment; a resignation arrives after its node's restart; a
+  // node resigns while its grants last.
+  const auto seed =
+      GENERATE(1'021'276U, 1'052'299U, 1'056'974U, 1'067'816U, 97'944U, 1'197U, 2'474U, 5'077U);
   CHECK(run_metadata_history(seed, metadata_mistake::none).broken.value_or("").empty());
 }
 
@@ -34,7 +38,7 @@ TEST_CASE("a mistake in any rule of the metadata breaks a promise") {
   constexpr std::uint64_t histories_max = 5'000;
   // A search begins at the seed that is known to find its mistake, and goes on if that has changed.
   constexpr std::array<std::uint64_t, metadata_mistake_names.size()> first_seeds{
-      0, 25, 14, 174, 352, 463, 2'567, 1, 82, 1'473};
+      0, 25, 14, 174, 352, 463, 2'567, 1, 82, 1'473, 1, 1, 1};
   for (std::size_t number = 1; number < metadata_mistake_names.size(); ++number) {
     INFO(metadata_mistake_names.at(number));
     auto seed = first_seeds.at(number);

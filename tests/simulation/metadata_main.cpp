@@ -13,7 +13,8 @@ constexpr const char* explanation =
   waybill-simulate-metadata --seed 4711 --trace
 
 In each history, clients change topics, users and the other records while ZooKeeper is emptied and
-rolled back, and nodes stop, lose their disks, join and leave. The same seed gives the same history.
+rolled back, and nodes stop, lose their disks, join and leave. Then they bind and revoke while nodes
+lose their peers or ZooKeeper. The same seed gives the same history.
 Exit status: 0 every promise was kept; 1 one was broken.)";
 
 history_outcome run(const history_request& asked) {

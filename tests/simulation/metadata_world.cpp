@@ -57,7 +57,7 @@ void metadata_world::connect(std::size_t node) {
         all.emplace_back(each);
     at(node).take_listing(row.prefix, std::move(all));
   }
-  publish(own);
+  publish(node);
   note_running();
 }
 
@@ -106,15 +106,15 @@ void metadata_world::put(const std::string& key, const std::string& text) {
 void metadata_world::take_written(std::size_t node, const std::string& key,
                                   const std::string& text) {
   at(node).records().offer(key, text);
-  publish(nodes_.at(node));
+  publish(node);
   store(nodes_.at(node), at(node).records().take_urgent());
 }
 
 // ---- Steps --------------------------------------------------------------------------------------
 
-void metadata_world::publish(node_state& of) {
-  for (auto& [key, record] : of.rules.value().records().take_news())
-    of.view[key] = std::move(record.text);
+void metadata_world::publish(std::size_t node) {
+  for (auto& [key, record] : take_news(node))
+    nodes_.at(node).view[key] = std::move(record.text);
 }
 
 void metadata_world::store(node_state& of, const metadata::stored_lines& lines) const {
@@ -140,7 +140,7 @@ void metadata_world::deliver(std::size_t node, std::size_t row) {
   if (news.empty())
     return;
   at(node).take(news);
-  publish(own);
+  publish(node);
 }
 
 void metadata_world::flush(std::size_t node) {
@@ -158,7 +158,7 @@ void metadata_world::decide(std::size_t node) {
   own.has_failed = false;
   own.is_repaired = own.is_repaired || !at(node).records().has_disputes();
   writes_ += requests.reads.size();
-  publish(own);
+  publish(node);
   on_decided(node);
 }
 

@@ -68,6 +68,10 @@ public:
 
   /// Called when a node has decided, and so has all news.
   std::function<void(std::size_t node)> on_decided = [](std::size_t) {};
+  /// What the node's subscribers are sent.
+  std::function<metadata::record_news(std::size_t node)> take_news = [this](std::size_t node) {
+    return at(node).records().take_news();
+  };
   /// For planted mistakes: whether a line reaches the disk.
   std::function<bool(const std::string& name)> is_stored = [](const std::string&) { return true; };
 
@@ -85,7 +89,7 @@ private:
     bool has_failed = false; ///< a write of this step
   };
 
-  void publish(node_state& of);
+  void publish(std::size_t node);
   void store(node_state& of, const metadata::stored_lines& lines) const;
   void decide(std::size_t node);
   void note_running();

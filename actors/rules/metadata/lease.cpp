@@ -101,9 +101,10 @@ change_numbers lease::wanted() const {
   return all;
 }
 
-bool lease::is_behind() const {
-  return std::ranges::any_of(
-      wanted(), [this](const auto& each) { return change_in(has_, each.first) < each.second; });
+bool lease::lacks_any(const change_numbers& of) const {
+  return std::ranges::any_of(wanted(), [this, &of](const auto& each) {
+    return change_in(has_, each.first) < std::min(each.second, change_in(of, each.first));
+  });
 }
 
 bool lease::wants_flush(milliseconds now) const {

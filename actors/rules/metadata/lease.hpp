@@ -90,7 +90,9 @@ public:
   [[nodiscard]] milliseconds serves_until() const;
   [[nodiscard]] bool has_flushed() const { return flushed_from_ != milliseconds{}; }
   /// Whether another node wants this one to have a change that it does not know to have.
-  [[nodiscard]] bool is_behind() const;
+  [[nodiscard]] bool is_behind() const { return lacks_any(wanted()); }
+  /// Whether these numbers have one of them.
+  [[nodiscard]] bool lacks_any(const change_numbers& of) const;
   [[nodiscard]] bool wants_flush(milliseconds now) const;
   /// What a flush covers that begins now, at this node or another.
   [[nodiscard]] change_numbers wanted() const;

@@ -162,10 +162,13 @@ void propagation::receive(const peer_message& message, milliseconds now) {
     in_step_at_.erase(node);
   if (is_connected_ && message.request.digests.size() == served_records::bucket_count)
     requests_[node] = {message.request, flushes_};
-  if (asked_.is_open && message.response.number == asked_.number && message.lease.to == process_)
+  if (asked_.is_open && message.response.number == asked_.number && message.lease.to == process_) {
     take_response(message.response);
-  else if (lease_.has_flushed() && message.digest == served_.digest() && lease_.is_behind())
+  } else if (lease_.has_flushed() && message.digest == served_.digest() &&
+             lease_.lacks_any(message.lease.has)) {
+    asked_.is_open = false; // its response may be older than what this claims
     claim({message.lease.has});
+  }
 }
 
 const std::string* propagation::next_source(milliseconds now) const {
