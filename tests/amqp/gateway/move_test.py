@@ -42,16 +42,18 @@ DEFINITIONS = {
     "exchanges": [{"vhost": "shop", "name": name, "type": kind, "durable": True, "auto_delete": False, "arguments": {}}
                   for name, kind in (("sales", "topic"), ("failed", "fanout"))],
     "queues": [{"vhost": "shop", "name": name, "durable": True, "auto_delete": False, "arguments": arguments}
-               for name, arguments in (("orders", {}), ("mail:eu", {"x-queue-type": "quorum"}), ("failed", {}))],
+               for name, arguments in (("orders", {}), ("mail:eu", {"x-queue-type": "quorum"}), ("failed", {}),
+                                       ("retry", {"x-dead-letter-exchange": "sales"}), ("log", {"x-queue-type": "stream"}))],
     "bindings": [{"vhost": "shop", "source": source, "destination": queue, "destination_type": "queue", "routing_key": key,
                   "arguments": {}}
                  for source, queue, key in (("sales", "orders", "order.#"), ("sales", "mail:eu", "mail.#"),
-                                            ("failed", "failed", ""))]}
+                                            ("failed", "failed", ""), ("amq.topic", "retry", "#"), ("amq.topic", "log", "#"))]}
 
 
 def fill(address: str, counts: dict[str, int]) -> None:
     with connect(address, vhost="shop") as shop:
         channel = shop.channel()
+        channel.basic_publish("amq.topic", "mail.again", "again")
         for queue, key in ("orders", "order.new"), ("mail:eu", "mail.new"):
             for number in range(counts[queue]):
                 properties = pika.BasicProperties(delivery_mode=2, headers={"number": number})
@@ -108,6 +110,11 @@ def routes_and_policies_work(address: str) -> None:
         channel.basic_publish("sales", "order.bad", "bad")
         channel.basic_reject(next_message(channel, "orders")[0].delivery_tag, requeue=False)
         must("the policy's dead-letter exchange gets it", next_message(channel, "failed", True)[2] == b"bad")
+        channel.basic_reject(next_message(channel, "retry")[0].delivery_tag, requeue=False)
+        must("a retry returns by its own routing key", next_message(channel, "mail:eu", True)[2] == b"again")
+        channel.basic_qos(prefetch_count=1)
+        first = next(channel.consume("log", arguments={"x-stream-offset": "first"}, inactivity_timeout=60))
+        must("the stream is copied", first[2] == b"again", first)
 
 
 def move(cluster: Cluster, work: pathlib.Path, count: int) -> str:
@@ -124,7 +131,7 @@ def move(cluster: Cluster, work: pathlib.Path, count: int) -> str:
 
     def left_in_rabbitmq() -> Any:
         queues = json.loads(shell("rabbitmqadmin -f raw_json list queues name messages"))
-        return [each for each in queues if each.get("messages") != 0]
+        return [each for each in queues if each.get("messages") != 0 and each["name"] != "log"]
 
     said = shell(definitions)
     must("only the user is not taken", re.findall(r"^  (\w+) .*: ", said, re.M) == ["user", "permission", "permission"], said)
