@@ -201,6 +201,7 @@ void user_store::follow(caf::actor_system& system) {
           self->take(news);
       });
   (void)impl_->flush(listing_patience);
+  (void)impl_->ask({.what = impl::request_kind::lease, .timeout = writing_patience});
 }
 
 /// A record that the replica has stored meanwhile is newer.

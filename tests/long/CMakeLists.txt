@@ -38,6 +38,8 @@ waybill_long_run(histories_sanitized HOURS 2 ENVIRONMENT WAYBILL_HISTORIES_PERCE
   COMMAND ${PROJECT_SOURCE_DIR}/check --sanitize --libraries --seed ${seed})
 waybill_long_run(simulation_metadata HOURS 12 PROGRAMS waybill-simulate-metadata
   COMMAND waybill-simulate-metadata --seed ${seed} --histories 1000000)
+waybill_long_run(changes HOURS 1 PROGRAMS waybilld waybill
+  COMMAND ${tests}/system/changes_test.py --bin ${apps} --pairs 20000 --every-node)
 waybill_long_run(simulation_transactions HOURS 1 PROGRAMS waybill-simulate-transactions
   COMMAND waybill-simulate-transactions --seed ${seed} --histories 100000)
 waybill_long_run(simulation_topics HOURS 1 PROGRAMS waybill-simulate-topics

@@ -126,6 +126,10 @@ waybill_program_test(late_groups
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/late_groups_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld waybill-machine-faults
   LABELS system TIMEOUT 600)
+waybill_program_test(changes
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/changes_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill waybilld
+  LABELS system TIMEOUT 600)
 waybill_program_test(takeover
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld

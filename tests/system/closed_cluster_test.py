@@ -71,7 +71,7 @@ def a_grant_holds_everywhere_at_once(w: World) -> None:
     say("a grant holds on other nodes when its command returns")
 
 
-def a_node_without_zookeeper_goes_by_what_it_knew(w: World) -> None:
+def a_node_without_zookeeper_gets_changes_from_its_peers(w: World) -> None:
     leader = int(re.findall(r'"leader":"depot-(\d)"', w.sh("waybill partition list invoices --json"))[0])
     other = f"--server 10.0.0.{leader % 3 + 1} --ca certs/ca.crt"
     w.sh("waybill user add keeper --administer --token > keeper.token")
@@ -82,11 +82,10 @@ def a_node_without_zookeeper_goes_by_what_it_knew(w: World) -> None:
     until("the alarm stands", lambda: "ALARM coordinator-lost" in w.log(leader))
     w.sh(f"waybill user set shop --no-consume invoices/billing {other} --secret-file keeper.token")
     w.sh(f"waybill topic list --server 10.0.0.{leader} {AS_SHOP} | grep invoices")
-    must("it goes on there", consumer.poll() is None)
-    w.sh(w.on(leader, "ip route del blackhole 10.0.0.7; ip route del blackhole 10.0.0.8/31"))
     said = consumer.communicate(timeout=120)[1]
-    must("it ends when the node is back", consumer.returncode == 1 and "may not consume" in said, said)
-    say("a node that is cut off from ZooKeeper learns of a change when it is back")
+    must("it ends there", consumer.returncode == 1 and "may not consume" in said, said)
+    w.sh(w.on(leader, "ip route del blackhole 10.0.0.7; ip route del blackhole 10.0.0.8/31"))
+    say("a node that is cut off from ZooKeeper serves, and gets a change from the other nodes")
 
 
 def zookeeper_revives_no_token(w: World) -> None:
@@ -161,7 +160,7 @@ def test(w: World) -> None:
                       f"--node.actor-listen=10.0.0.1:7412 --coordinator.servers={ZOOKEEPERS}"), "waybill certs new")
     it_is_set_up_by_hand(w)
     a_grant_holds_everywhere_at_once(w)
-    a_node_without_zookeeper_goes_by_what_it_knew(w)
+    a_node_without_zookeeper_gets_changes_from_its_peers(w)
     a_login_outlives_its_node(w)
     a_banned_node_is_shut_out(w)
     the_ca_is_changed(w)

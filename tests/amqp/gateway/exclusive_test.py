@@ -7,6 +7,7 @@ Examples: tests/amqp/gateway/exclusive_test.py --bin build/release/apps
 import pathlib
 import sys
 import tempfile
+import time
 from typing import Any, Callable
 
 import pika  # type: ignore[import]
@@ -221,6 +222,18 @@ def a_dead_node_stops_no_publisher(cluster: Cluster, addresses: dict[str, str]) 
         must("its name is free", fate(channel, own_queue(channel, "chosen")) == "confirmed" and ready_in(channel, "chosen") == 1)
 
 
+def a_short_expiry_waits_for_no_tick(node: Node) -> None:
+    """Ticks are 250 ms apart, so they would end at most one of these queues in that time."""
+    with connect(node.amqp) as connection:
+        channel = connection.channel()
+
+        def lifetime() -> float:
+            name, began = own_queue(channel, expires=30), time.monotonic()
+            until("the queue expires", lambda: name in node.log.read_text())
+            return time.monotonic() - began
+        until("two queues in a row expire on time", lambda: lifetime() + lifetime() < 0.2)
+
+
 def main() -> None:
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder:
         if sys.argv[1:] == ["--rabbitmq"]:
@@ -230,6 +243,7 @@ def main() -> None:
         with amqp_node(binaries, work, "--net.loops=2") as node:
             run_alike(node.amqp, node.amqp)
             what_goes_is_counted(node)
+            a_short_expiry_waits_for_no_tick(node)
             a_crash_leaves_no_record(node)
         with amqp_node(binaries, work, "--amqp.exclusive-in-memory=false") as node, connect(node.amqp) as connection:
             must("the setting stores the queue", own_queue(connection.channel()) in topics_of(node))

@@ -106,6 +106,7 @@ def declarations_have_their_statuses(broker: Broker) -> None:
     broker.expect(400, "PUT", "policies/shop/odd", {"pattern": ".", "definition": {"odd": 1}})
     broker.expect(404, "PUT", "queues/none/plain", {})
     broker.expect(400, "GET", "queues?page=0")
+    must("a page beyond the end is named", broker.expect(400, "GET", "queues?page=99")["error"] == "page_out_of_range")
     bindings = "bindings/shop/e/amq.headers/q/plain"
     for color in "red", "blue":
         broker.expect(201, "POST", bindings, {"routing_key": "user.#", "arguments": {"x-match": "all", "color": color}})
@@ -147,6 +148,7 @@ def nodes_and_health_checks_answer(broker: Broker) -> None:
          and node["mem_limit"] > 0 and node["disk_free"] > node["disk_free_limit"], node)
     must("it is found by its name", broker.get(f"nodes/{node['name']}")["name"] == broker.get("overview")["node"])
     for check in ("alarms", "local-alarms", "virtual-hosts", "node-is-quorum-critical", "protocol-listener/amqp",
+                  "protocol-listener/AMQP", "protocol-listener/management",
                   "port-listener/" + broker.address.rpartition(":")[2], "certificate-expiration/1/months"):
         must(f"{check} passes", broker.get(f"health/checks/{check}")["status"] == "ok")
     for check in "port-listener/1", "protocol-listener/mqtt":

@@ -61,6 +61,26 @@ def a_full_queue_rolls_everything_back(node: Node) -> None:
         must("no output is visible", (bodies_of(plain, "results"), bodies_of(plain, "full")) == ([], ["before"]))
 
 
+def outputs_are_stored_although_the_queue_of_the_input_is_gone(node: Node) -> None:
+    for outputs, is_auto_delete in (1, True), (1, False), (0, False):
+        with connect(node.amqp) as connection:
+            plain, channel = confirming(connection), transactional(connection, "outcomes", "lasting")
+            plain.queue_declare("fleeting", durable=True, auto_delete=is_auto_delete)
+            plain.basic_publish("", "fleeting", b"input")
+            tag = next(channel.consume("fleeting"))[0].delivery_tag
+            channel.cancel()
+            if not is_auto_delete:
+                plain.queue_delete("fleeting")
+            channel.basic_ack(tag)
+            for _ in range(outputs):
+                plain.basic_publish("", "lasting", b"input")
+                channel.basic_ack(next_message(channel, "lasting")[0].delivery_tag)
+                channel.basic_publish("", "outcomes", b"output")
+            channel.tx_commit()
+            channel.close()
+            must("the rest is committed", (bodies_of(plain, "outcomes"), ready_in(plain, "lasting")) == (["output"] * outputs, 0))
+
+
 def a_commit_is_visible_in_every_queue_when_it_is_answered(node: Node) -> None:
     with connect(node.amqp) as connection:
         plain, channel = confirming(connection), transactional(connection, "left", "right")
@@ -148,6 +168,7 @@ if __name__ == "__main__":
         an_unknown_outcome_closes_the_connection(three)
     with work_folder() as work, amqp_node(parse_bin(__doc__), work) as started:
         for case in (a_full_queue_rolls_everything_back, a_commit_is_visible_in_every_queue_when_it_is_answered,
+                     outputs_are_stored_although_the_queue_of_the_input_is_gone,
                      no_input_is_acknowledged_if_a_queue_has_no_room, kills_neither_lose_nor_repeat_a_message):
             say(case.__name__.replace("_", " "))
             case(started)

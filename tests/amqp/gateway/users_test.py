@@ -4,6 +4,7 @@
 Example: tests/amqp/gateway/users_test.py --bin build/release/apps
 """
 import base64
+import contextlib
 import json
 import pathlib
 import re
@@ -16,6 +17,7 @@ import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
 from clients import amqp_node, bodies_of, confirming, connect, next_message, refused  # noqa: E402
+from support.bare_amqp import Connection, Refused, short, sized  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.programs import Node, free_port, parse_bin, run, try_run  # noqa: E402
 
@@ -103,6 +105,31 @@ def limits_and_changes_of_a_user_hold(node: Node, shop: Any, log_in: Callable[[]
     is_turned_away("Stream", lambda: until("the connection ends with its user", lambda: shop.process_data_events(0.01)))
 
 
+def a_connection_goes_on_under_its_new_secret(node: Node) -> None:
+    old, other = token_of(node, "rotating"), token_of(node, "bystander")
+    new = node.waybill.call("user", "token", "rotating", "--name", "new").strip()
+
+    def update(connection: Connection, secret: str) -> str:
+        try:
+            connection.call((10, 70), sized(secret.encode()) + short("rotation"), (10, 71))
+            return "ok"
+        except Refused as refusal:
+            return str(refusal)
+
+    port = int(node.amqp.rpartition(":")[2])
+    for secret in new[:-1], other:
+        said = update(Connection(port, "rotating", old), secret)
+        must("a wrong secret, or another user's, closes the connection", "NOT_ALLOWED - new secret was refused" in said, said)
+    connection = Connection(port, "rotating", old)
+    must("the new token is accepted", update(connection, new) == "ok")
+    names = [each["name"] for each in node.waybill.objects("user", "show", "rotating")[0]["tokens"]]
+    node.waybill.call("user", "revoke", "rotating", next(each for each in names if each != "new"))
+    must("the connection outlives the old one", update(connection, new) == "ok")
+    node.waybill.call("user", "revoke", "rotating", "new")
+    with contextlib.suppress(ConnectionError):
+        must("it ends with the new one", "closed the socket" in update(connection, new))
+
+
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder:
@@ -122,6 +149,7 @@ def main() -> None:
             grants_bound_every_way_to_a_queue(node, shop, owner)
             a_native_producer_names_only_its_own_user(node, owner, token)
             limits_and_changes_of_a_user_hold(node, shop, lambda: connect(node.amqp, "shop", token))
+            a_connection_goes_on_under_its_new_secret(node)
             say("grants and limits hold as for native clients")
 
 

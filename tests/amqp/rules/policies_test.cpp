@@ -71,6 +71,7 @@ TEST_CASE("a pattern matches the names that it matches in RabbitMQ") {
       {R"(a(?=\bb)|c)", "c", "ab"},
       {R"(^[\w-.]+$)", "a-b.c", "a/b"},
       {R"(^[\d-\s][\w-_]$)", "--", "a-"},
+      {R"(^da\y[\i]$)", "dayi", "da"},
       {R"(^(?i)jobs)", "JOBS", "my-jobs"},
       {R"(^\p{Ll}+(?<!s)$)", "job", "jobs"},
   }));

@@ -54,7 +54,7 @@ class Connection:
                                   arguments=arguments | ({} if queue.is_exclusive else {"x-queue-type": queue.kind}))
             channel.queue_bind(queue.name, EXCHANGE, queue.name)
 
-    def publish(self, batch: Batch, is_queue: bool) -> None:
+    def publish(self, batch: Batch, is_queue: bool, key: str = "") -> None:
         properties = pika.BasicProperties(
             delivery_mode=None if batch.defaults else 2, priority=batch.priority or None,
             expiration=str(int(batch.ttl * 1000)) if batch.ttl else None,
@@ -64,7 +64,8 @@ class Connection:
             channel.confirm_delivery()
         for message in batch.messages:
             with guarded(), contextlib.suppress(pika.exceptions.NackError):
-                channel.basic_publish(EXCHANGE if is_queue else "waybill.topics", batch.topic, batch.body(message), properties)
+                channel.basic_publish(EXCHANGE if is_queue else "waybill.topics", key or batch.topic, batch.body(message),
+                                      properties)
                 batch.confirm(message)
         with guarded():
             channel.close()

@@ -3,7 +3,7 @@ import contextlib
 import math
 import time
 
-from clients import Batch, Refused, http_api, kafka_api
+from clients import Batch, Refused, amqp, http_api, kafka_api
 from oracle import CONFIRMED, ROLLED_BACK, UNCONFIRMED, UNDECIDED, Message, Topic
 from steps import NODE, Choice, Hint, step
 from world import MISSING, World
@@ -47,6 +47,23 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
     world.meet(via, topic.name)
     used = {"delays": delay, "expiry": ttl, "priorities": "priorities" in world.met[topic.name]}
     return {feature for feature, value in used.items() if not value}
+
+
+@step("queues", weight=2, node=NODE)
+def bind_and_publish(world: World, topic: Topic, node: int = 0) -> bool:
+    """At two nodes. Another queue takes the message too, so the publisher's node has no reason to doubt its routes."""
+    if not topic.kind or topic.is_exclusive or world.oracle.policies:  # a policy could forward from the other queue
+        return False
+    message = Message(next(world.counter), time.time(), "", 8, "", math.inf, in_turn=False)
+    batch, key = Batch(topic.name, [message], "", "", 0, 0, 0, False, False), f"rebound-{message.number}"
+    with contextlib.suppress(Refused), contextlib.closing(world.connect(node)) as binder, \
+            contextlib.closing(world.connect(node + 1)) as publisher, amqp.guarded():
+        channel = publisher.pika.channel()
+        channel.queue_bind(channel.queue_declare("", exclusive=True).method.queue, amqp.EXCHANGE, key)
+        binder.pika.channel().queue_bind(topic.name, amqp.EXCHANGE, key)
+        topic.add(message)
+        publisher.publish(batch, True, key)
+    return message.state == CONFIRMED
 
 
 def send(world: World, topic: Topic, via: str, node: int, batch: Batch) -> None:
