@@ -270,8 +270,8 @@ void add_producers(keys& to) {
   to.push_back(count<g, &m::producers_max>(
       "producers.producers-max", "producers", {1, 10'000'000},
       "Maximum producers that one partition remembers.",
-      "A producer with a random name is forgotten, or else the least recently used one; its next "
-      "publish fails with unknown_producer; the alarm counts only explicitly named producers.",
+      "Producers with random names are forgotten; a new chosen name is refused with limit_reached "
+      "until `waybill topic release-producer` makes room; the alarm counts only chosen names.",
       near));
   to.push_back(count<g, &m::remembered_batches>(
       "producers.remembered-batches", "batches", {1, 1'000'000},
@@ -279,7 +279,8 @@ void add_producers(keys& to) {
       "A retry of an older batch fails with too_old_to_know, and is never stored as new.",
       answered));
   to.push_back(span<g, &m::age_max>(
-      "producers.age-max", minute, 3'650 * day, "How long an idle producer is remembered.",
+      "producers.age-max", minute, 3'650 * day,
+      "How long an idle producer is remembered, unless its name was chosen.",
       "The producer is forgotten; its next publish fails with unknown_producer.", answered));
 }
 

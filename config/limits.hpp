@@ -96,9 +96,9 @@ struct delivery_limits {
 };
 
 struct producer_limits {
-  std::uint64_t producers_max = 10'000;     ///< remembered per partition; beyond: the oldest goes
+  std::uint64_t producers_max = 10'000;     ///< per partition; beyond: new names are refused
   std::uint64_t remembered_batches = 1'024; ///< per producer and partition
-  milliseconds age_max{7 * 24 * 3'600'000}; ///< unused for so long: forgotten
+  milliseconds age_max{7 * 24 * 3'600'000}; ///< unused for so long: forgotten, unless chosen
   std::uint64_t request_keys_max = 100'000; ///< remembered per partition: `Idempotency-Key`
 };
 

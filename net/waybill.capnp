@@ -453,6 +453,8 @@ interface Session {
   growTopic @77 (name :Text, partitions :UInt32, breakOrder :Bool, graceMs :UInt64 = 30000, dryRun :Bool) -> (outcome :Done);
   # Raises the partition count, and answers when the new partitions have leaders. With an ordered group it must
   # be a multiple of the present count, unless `breakOrder`. Such a group waits `graceMs` for Kafka's producers.
+  releaseProducer @82 (topic :Text, producer :Text) -> (outcome :Done);
+  # Every partition forgets the producer's name, its owner and its batches. `notFound`: none knew it.
 }
 
 # ---- Users --------------------------------------------------------------------------------------

@@ -160,6 +160,7 @@ struct ProducerRecord {
   instance @2 :UInt64;
   naming @3 :UInt8;   # 0 not told, 1 chosen, 2 drawn at random: nobody opens that name again
   user @4 :Text;      # who has opened it, and owns the name from then on; none: an administrator
+  action @5 :UInt8;   # 0 open, and forget chosen names too; from format 5: 1 open, 2 release the name
 }
 
 struct RedriveRecord {

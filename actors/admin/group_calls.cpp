@@ -1,4 +1,5 @@
 // The calls that list, configure, move, explain and delete groups.
+#include "actors/access/reserved_producers.hpp"
 #include "actors/admin/descriptions.hpp"
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/figures_board.hpp"
@@ -13,7 +14,7 @@ namespace waybill {
 namespace {
 
 /// Sends the same request to each partition, and answers when all have, or with the first failure.
-/// `unknown_group` counts only if no partition has the group.
+/// `unknown_group` and `not_found` count only if no partition has the group or the producer.
 void at_every_leader(
     const std::string& topic, const plain_reply& reply,
     const std::function<void(const partition_leader_actor&, std::uint32_t, answer_to<void>)>& ask) {
@@ -28,8 +29,11 @@ void at_every_leader(
     const auto count = found.partitions.size();
     const auto all = std::make_shared<progress>(progress{count, count});
     const auto count_one = [reply, all, count](const result<void>& one) {
-      if (!one && !all->failed && (one.error().code != ec::unknown_group || --all->with_group == 0))
-        all->failed = count > 1 ? perhaps_applied(one.error()) : one.error();
+      const bool is_unknown =
+          !one && (one.error().code == ec::unknown_group || one.error().code == ec::not_found);
+      if (!one && !all->failed && (!is_unknown || --all->with_group == 0))
+        all->failed = count > 1 && one.error().code != ec::not_found ? perhaps_applied(one.error())
+                                                                     : one.error();
       if (--all->left > 0)
         return;
       if (all->failed)
@@ -266,6 +270,25 @@ void serve(const model::saw_dropped_request& request, const plain_reply& reply) 
                   });
 }
 
+call_terms terms(const model::release_producer_request& request, const admin_caller& /*caller*/) {
+  return managing(request.topic, "topic release-producer", request.producer);
+}
+
+void serve(const model::release_producer_request& request, const plain_reply& reply) {
+  if (!reply.node().has_version(cluster_version_0_4))
+    return reply.refuse(needs_version(cluster_version_0_4, "releasing a producer's name"));
+  if (!is_valid_name(request.producer))
+    return reply.refuse({ec::bad_name, "a producer's name has 1 to 128 of a-z A-Z 0-9 . _ -"});
+  if (const auto why = reserved_producer(request.producer))
+    return reply.refuse(*why);
+  at_every_leader(request.topic, reply,
+                  [&request, reply](const partition_leader_actor& leader, std::uint32_t /*count*/,
+                                    answer_to<void> then) {
+                    when_answered<void>(reply.request(leader, atom::release_v, request.producer),
+                                        std::move(then));
+                  });
+}
+
 call_terms terms(const model::delete_group_request& request, const admin_caller& /*caller*/) {
   return managing(request.topic, "group delete", request.group);
 }
@@ -325,6 +348,7 @@ std::span<const call_row> group_rows() {
       row<model::count_group_request, node_only, serve>,
       row<model::seek_group_request, terms, serve>,
       row<model::saw_dropped_request, terms, serve>,
+      row<model::release_producer_request, terms, serve>,
       row<model::delete_group_request, terms, serve>,
       row<model::delete_group_permanently_request, terms, serve>,
   };

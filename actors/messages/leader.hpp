@@ -77,6 +77,8 @@ using partition_leader_actor = audited_actor::extend<
     // once committed.
     caf::replies_to<atom::open, std::string, std::uint64_t, bool, naming,
                     std::string>::with<opened_here>,
+    // From an admin session: forget this producer. Answers once committed; `not_found`: unknown.
+    caf::replies_to<atom::release, std::string>::with<done>,
     // From a consumer session; the group is created if it does not exist. Answers the group's
     // lease.
     caf::replies_to<atom::join, receiver_actor, join_request>::with<milliseconds>,

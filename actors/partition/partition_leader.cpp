@@ -265,6 +265,9 @@ auto partition_leader_state::messages_of_clients() {
         return by<opened_here>(served_.producers(now()), &publish_desk::open,
                                opening_request{producer, instance, take_over, named, user});
       },
+      [this](atom::release, text producer) {
+        return by<void>(served_.producers(now()), &publish_desk::release, producer);
+      },
       [this](atom::join, const receiver_actor& who, const join_request& request) {
         return join<milliseconds>(&consumer_desk::join, who, request);
       },

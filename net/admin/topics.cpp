@@ -33,10 +33,16 @@ WAYBILL_TABLE(changed_topic, "SetTopicAnswer", "",
                WAYBILL_JSON(takes_early, "taken_before_their_time",
                             "Retention by age deletes messages before they are due")});
 
+struct released_producer {
+  std::string topic, producer;
+};
 struct deleted_topic {
   std::string_view topic;
   bool deleted = true;
 };
+WAYBILL_TABLE(released_producer, "ReleaseProducerAnswer", "",
+              {WAYBILL_JSON(topic, "topic", "The topic"),
+               WAYBILL_JSON(producer, "released", "The producer's name")});
 WAYBILL_TABLE(deleted_topic, "DeleteTopicAnswer", "",
               {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(deleted, "deleted")});
 
@@ -112,7 +118,8 @@ WAYBILL_TABLE(
 WAYBILL_TABLE(backlog_line, "", "", {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*")});
 
 void add_topic_schemas(schema_set& to) {
-  to.add<topic_info, partition_details, created_topic, changed_topic, deleted_topic>();
+  to.add<topic_info, partition_details, created_topic, changed_topic, deleted_topic,
+         released_producer>();
 }
 
 json topic_json(const topic_info& topic) { return json_of(topic); }
@@ -165,7 +172,7 @@ void create_topic(admin_api& depot, const std::string& name, const topic_request
   auto call = settings_call_of(request.settings);
   std::erase_if(call.kafka.configs, [](const auto& each) { return each.second.empty(); });
   depot.create_topic(name, request.partitions, call.retention, request.kept,
-                     {request.partitioner.value_or(key_partitioner::fnv1a),
+                     {request.partitioner.value_or(key_partitioner::murmur2),
                       call.kafka.fetch_ignores_times.value_or(false),
                       std::move(call.kafka.configs)});
 }
@@ -201,6 +208,11 @@ topic_info change_topic(admin_api& depot, const std::string& name, const topic_c
   if (change.growth.partitions > 0)
     depot.grow_topic(name, change.growth);
   return depot.describe_topic(name);
+}
+
+json release_producer(admin_api& depot, const std::string& topic, const std::string& producer) {
+  depot.release_producer(topic, producer);
+  return json_of(released_producer{topic, producer});
 }
 
 json delete_topic(admin_api& depot, const std::string& name, disposal how) {

@@ -150,6 +150,14 @@ void admin_api::grow_topic(const std::string& name, const growth_options& growth
   ask(*this, model::grow_topic_request{name, growth});
 }
 
+void admin_api::release_producer(const std::string& topic, const std::string& producer) {
+  const auto [answer, was_repeated] =
+      send(model::erased(model::release_producer_request{topic, producer}));
+  // An earlier attempt, whose answer was lost, may have released it.
+  if (!answer && (answer.error().code != ec::not_found || !was_repeated))
+    throw client_error{answer.error()};
+}
+
 void admin_api::set_kafka_options(const std::string& name, const kafka_topic_change& change) {
   if (has_newer_setting(change.configs))
     ask(*this, model::set_topic_settings_request{{name, change}});

@@ -59,6 +59,9 @@ public:
   /// are recorded; `describe_topic` shows the progress.
   /// @param allow_single else one replica is refused in a cluster
   void set_replicas(const std::string& name, std::uint32_t replicas, bool allow_single = false);
+  /// Forgets a producer's name, so that its repeats are stored again. It makes room for another.
+  /// @throws client_error `not_found`
+  void release_producer(const std::string& topic, const std::string& producer);
   std::vector<topic_info> list_topics();
   topic_info describe_topic(const std::string& name);
   void delete_topic(const std::string& name);

@@ -85,6 +85,10 @@ struct close_if_empty_request {
   std::string topic;
   std::uint32_t partition = 0;
 };
+struct release_producer_request {
+  WAYBILL_ANSWERED_BY(none);
+  std::string topic, producer;
+};
 struct leading_node {
   std::string name, address;
   std::vector<std::uint32_t> partitions;

@@ -208,6 +208,8 @@ WAYBILL_CALL(create_topic_with_settings_request, "createTopicWithSettings",
 WAYBILL_CALL(set_topic_settings_request, "setTopicSettings", {WAYBILL_WIRE(plain, ".")});
 WAYBILL_CALL(grow_topic_request, "growTopic",
              {WAYBILL_WIRE(name, "name"), WAYBILL_WIRE(growth, ".")});
+WAYBILL_CALL(release_producer_request, "releaseProducer",
+             {WAYBILL_WIRE(topic, "topic"), WAYBILL_WIRE(producer, "producer")});
 WAYBILL_METHOD(list_topics_request, "listTopics");
 WAYBILL_CALL(describe_topic_request, "describeTopic", {WAYBILL_WIRE(name, "name")});
 WAYBILL_CALL(delete_topic_request, "deleteTopic", {WAYBILL_WIRE(name, "name")});

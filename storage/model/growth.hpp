@@ -2,6 +2,7 @@
 // Source: docs/internals/growth.md.
 #pragma once
 
+#include "storage/model/entry.hpp"
 #include "storage/model/types.hpp"
 
 #include <vector>
@@ -28,6 +29,16 @@ struct partition_parent {
     if (counts[at - 1] <= partition && partition < counts[at])
       return partition_parent{partition % counts[at - 1], counts[at]};
   return std::nullopt;
+}
+
+/// The name under which a resumable producer goes on after `growths` changes of the count. A name
+/// keeps the count of its first opening, so that its repeats find their partitions.
+[[nodiscard]] inline std::string grown_producer(const std::string& name, std::size_t growths) {
+  constexpr std::size_t readable_bytes = 80;
+  if (growths == 0)
+    return name;
+  return name.substr(0, readable_bytes) + "." + to_string(hash_of(name)) + ".grown-" +
+         std::to_string(growths);
 }
 
 /// Body of a `growth` entry: a *birth* if it has a parent, and otherwise a *split*.

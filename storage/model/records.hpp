@@ -174,6 +174,13 @@ enum class naming : std::uint8_t {
   drawn = 2   ///< random, for this producer alone: never opened again
 };
 
+/// Numbers are on disk.
+enum class producer_action : std::uint8_t {
+  open_and_forget = 0, ///< before cluster version 12: chosen names are forgotten too
+  open = 1,
+  release = 2 ///< the name is forgotten, with those of `grown_producer`
+};
+
 /// Body of a `producer` entry: from here on only this opening may publish.
 struct producer_record {
   std::string producer;
@@ -182,6 +189,7 @@ struct producer_record {
   naming named = naming::untold;
   /// The user who opened the producer and now owns its name; empty: an administrator.
   std::string user{};
+  producer_action action = producer_action::open_and_forget;
   friend bool operator==(const producer_record&, const producer_record&) = default;
 };
 
@@ -393,6 +401,7 @@ using timed_messages = std::map<message_offset, message_times>;
 struct expiry_run {
   offset_range offsets;
   wall_time expires{};
+  milliseconds time_to_live{}; ///< the longest of theirs; 0: release 0.3.0 has stored the run
   friend bool operator==(const expiry_run&, const expiry_run&) = default;
 };
 

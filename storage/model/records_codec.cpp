@@ -351,13 +351,17 @@ void put(format::ProducerRecord::Builder out, const producer_record& r) {
   out.setNaming(static_cast<std::uint8_t>(r.named));
   if (!r.user.empty())
     out.setUser(text_of(r.user));
+  out.setAction(static_cast<std::uint8_t>(r.action));
 }
 producer_record take(format::ProducerRecord::Reader in) {
+  if (in.getAction() > static_cast<std::uint8_t>(producer_action::release))
+    throw bad_content{"producer action " + std::to_string(in.getAction()) + " is not known here"};
   return {.producer = name_of(in.getProducer()),
           .opened = producer_epoch{in.getOpened()},
           .instance = in.getInstance(),
           .named = naming_of(in.getNaming()),
-          .user = in.hasUser() ? name_of(in.getUser()) : ""};
+          .user = in.hasUser() ? name_of(in.getUser()) : "",
+          .action = static_cast<producer_action>(in.getAction())};
 }
 
 void put(format::RedriveRecord::Builder out, const redrive_record& r) {

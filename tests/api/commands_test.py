@@ -84,6 +84,9 @@ def topics_and_groups(s: Served) -> None:
     same("a dry run finds all that is left",
          alike(s, "topic purge @ --dry-run", "POST", "topics/@/purge", {"dry_run": True})["purged"], 8)
     alike(s, "topic purge @ --group g --yes", "POST", "topics/@/purge", {"group": "g"}, confirm="twin-b")
+    for topic in "twin-a", "twin-b":
+        s.waybill.call("publish", topic, "--body=x", "--producer=web")
+    alike(s, "topic release-producer @ web --yes", "DELETE", "topics/@/producers/web", confirm="web")
     alike(s, "group delete @ g --yes", "DELETE", "topics/@/groups/g", confirm="g")
     alike(s, "topic delete @ --yes", "DELETE", "topics/@", confirm="twin-b")
     s.api.refused(404, "unknown_topic", "GET", "/v1/topics/twin-b")

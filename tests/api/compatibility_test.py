@@ -377,12 +377,18 @@ def kafka_options(r: Recorder) -> None:
         topic create prices --partitioner murmur2 --keep 36500d --kafka-config cleanup.policy=compact
         topic create other --partitioner crc32
         topic set prices --fetch-ignores-times
+        topic set prices --shared
         topic describe prices
+        publish prices --key k --body x --producer web-1
+        topic release-producer prices web-1 --yes
+        topic release-producer prices unknown --yes
+        publish prices --key k --body x --producer web-2
         group set prices billing --kind offsets
         group describe prices billing""")
     r.ask_all("""
         PUT /v1/topics/rates {"partitioner": "murmur2", "kafka_configs": {"segment.ms": "1000"}}
         PATCH /v1/topics/rates {"fetch_ignores_times": true}
+        DELETE /v1/topics/prices/producers/web-2?confirm=web-2
         PATCH /v1/topics/prices/groups/billing {"kind": "leases"}""")
 
 

@@ -150,7 +150,7 @@ def blank_lines_are_noted(served: Served) -> None:
 def a_refusing_partition_is_told(served: Served) -> None:
     """Partition 1 has no room for a further message with a time."""
     served.waybill.call("topic", "create", "half", "--partitions", "2")
-    keys = {send(served.api, "half", "x", key=key)["receipts"][0].split("/")[1]: key for key in "ab"}
+    keys = {send(served.api, "half", "x", key=key)["receipts"][0].split("/")[1]: key for key in "ad"}
     send(served.api, "half", "x\nx", partition=1, delay="1h", **{"as": "lines"})
     told = served.api.refused(503, "overloaded", "POST", link("half"), {"as": "json", "delay": "1h"},
                               [{"key": keys[partition], "body": "x"} for partition in "01"])

@@ -205,8 +205,7 @@ TEST_CASE("when the broker forgets the name or the topic, exactly the open batch
     depot.delete_topic(s.topic);
     depot.create_topic(s.topic, 1);
   } else {
-    for (const auto& name : numbers(4))
-      (void)depot.producer(s.topic, {.name = "other-" + name});
+    depot.release_producer(s.topic, depot.trace(s.topic, 0, message_offset{0}).producer);
   }
   for (const auto* step : {"leased", "holding", "held"})
     REQUIRE(relay_is_killed_at(s, step));

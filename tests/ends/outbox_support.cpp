@@ -73,7 +73,7 @@ int shops = 0;
 } // namespace
 
 ends_test::node& the_node() {
-  static ends_test::node one{{"--producers.producers-max=3"}};
+  static ends_test::node one;
   return one;
 }
 

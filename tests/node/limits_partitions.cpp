@@ -39,13 +39,15 @@ void producers_count() {
   CHECK(third.publish(batch).code == ec::none);
   house.expect_near("producers.producers-max", " of orders/0");
   CHECK(first.publish_numbered(1, 0, batch).repeated); // all three are remembered
+  kj::Maybe<wire::Producer::Client> refused;
+  CHECK(peer.open("orders", "fourth", refused) == ec::limit_reached);
+  house.admin().producer("orders").send("a random name still has room");
+  house.admin().release_producer("orders", "first");
   peer_producer fourth{peer, "orders", "fourth"};
   CHECK(fourth.publish(batch).code == ec::none);
   CHECK(first.publish(batch).code == ec::unknown_producer);
   CHECK(second.publish(batch).code == ec::none);
   CHECK(third.publish(batch).code == ec::none);
-  peer_producer again{peer, "orders", "first"}; // and forgets the second, the one unused longest
-  CHECK(again.publish(batch).code == ec::none);
   CHECK(house.admin().describe_topic("orders").partitions[0].held_messages == 7);
   house.finish();
 }
@@ -73,13 +75,14 @@ void producers_age() {
   house.admin().create_topic("orders", 1);
   rpc_peer peer{house.port()};
   const auto batch = raw_batch(1, 8);
-  peer_producer old{peer, "orders", "old"};
+  peer_producer chosen{peer, "orders", "chosen"};
+  peer_producer old{peer, "orders", std::string(32, 'a')}; // as a random name
   CHECK(old.publish(batch).code == ec::none);
   CHECK(old.publish(batch).code == ec::none);
   peer.until(500ms, [] { return false; });
   peer_producer young{peer, "orders", "young"}; // whoever comes looks who has become too old
   CHECK(old.publish(batch).code == ec::unknown_producer);
-  CHECK(young.publish(batch).code == ec::none);
+  CHECK(chosen.publish(batch).code == ec::none);
   CHECK(house.admin().describe_topic("orders").partitions[0].held_messages == 3);
   house.finish();
 }

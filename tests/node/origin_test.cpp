@@ -146,7 +146,7 @@ TEST_CASE("a message keeps its log when it comes again after a restart") {
 }
 
 TEST_CASE("since stays while a partition knows a name, and changes when it has forgotten it") {
-  origin_house house{{"--producers.producers-max=1"}};
+  origin_house house;
   const auto since = [&](const char* name) {
     return house.depot->producer("orders", {.name = name}).known_since().at(0);
   };
@@ -156,7 +156,7 @@ TEST_CASE("since stays while a partition knows a name, and changes when it has f
   house.node.start();
   CHECK(since("till") == first);
   auto till = house.depot->producer("orders", {.name = "till", .ends_at_failure = true});
-  since("other");
+  house.depot->release_producer("orders", "till");
   CHECK(send_as(till, 1, {.body = "x"}).get() == ec::too_old_to_know);
   CHECK(since("till") != first);
 }

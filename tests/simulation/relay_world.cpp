@@ -202,7 +202,8 @@ void world::put_back() {
 
 producer_epoch world::open_in(model_partition& partition, const std::string& name,
                               std::uint64_t instance) {
-  const auto verdict = partition.known.judge_opening(name, instance, true);
+  // Other names push a drawn one out, as a release would.
+  const auto verdict = partition.known.judge_opening(name, instance, true, naming::drawn);
   if (const auto* same = std::get_if<still_holder>(&verdict))
     return same->opened;
   const auto& record = std::get<append_opening>(verdict).record;

@@ -2,13 +2,16 @@
 // entries lie beside it in log order, and every verdict considers both.
 #include "actors/rules/delivery/producers.hpp"
 
+#include "storage/amqp/names.hpp"
 #include "storage/model/assert.hpp"
+#include "storage/model/pieces.hpp"
 
 #include <algorithm>
 #include <array>
 #include <deque>
 #include <map>
 #include <set>
+#include <span>
 #include <utility>
 
 namespace waybill {
@@ -31,10 +34,11 @@ struct committed_producer {
 enum class worth : std::uint8_t {
   nobody_asks, ///< the client has said that the name was drawn at random
   looks_drawn, ///< the name looks drawn, and the client has not said
+  of_node,     ///< only a node opens it, for AMQP or a redrive, and copes if it is forgotten
   may_be_asked ///< a client may open the name again, and repeat its batches
 };
-constexpr std::size_t worths = 3;
-/// Each kind of drawn names keeps this fraction of `producers_max`, however many chosen names there
+constexpr std::size_t worths = 4;
+/// Each kind of other names keeps this fraction of `producers_max`, however many chosen names there
 /// are. Otherwise two producers that publish side by side would push each other out.
 constexpr std::uint64_t places_of_drawn = 16;
 
@@ -46,6 +50,8 @@ bool looks_drawn(std::string_view name) {
 worth worth_of(std::string_view name, naming named) {
   if (named == naming::drawn)
     return worth::nobody_asks;
+  if (name.starts_with(amqp::producer_prefix) || name.starts_with(transfer_producer_prefix))
+    return worth::of_node;
   return named == naming::untold && looks_drawn(name) ? worth::looks_drawn : worth::may_be_asked;
 }
 
@@ -69,9 +75,7 @@ struct producer_view {
 
   /// The newest opening in the log, which alone may publish. None: never opened, or forgotten.
   std::optional<producer_epoch> holder() const {
-    std::optional<producer_epoch> newest;
-    if (known != nullptr)
-      newest = known->opened;
+    auto newest = known != nullptr ? std::optional{known->opened} : std::nullopt;
     if (waiting != nullptr) {
       // An uncommitted batch keeps its producer open, even if the producer was forgotten since.
       if (!waiting->batches.empty())
@@ -83,9 +87,7 @@ struct producer_view {
   }
 
   batch_number last_number() const {
-    batch_number highest_taken;
-    if (known != nullptr)
-      highest_taken = known->last;
+    auto highest_taken = known != nullptr ? known->last : batch_number{};
     if (waiting != nullptr && !waiting->batches.empty())
       highest_taken = std::max(highest_taken, waiting->batches.back().number);
     return highest_taken;
@@ -144,7 +146,9 @@ struct producers::impl {
   committed_producer& touch(std::string_view producer, wall_time stamped,
                             naming named = naming::untold);
   void forget(in_order_of_use& order, in_order_of_use::iterator which);
-  void forget_but(std::string_view but, wall_time stamped);
+  void forget_but(std::string_view but, wall_time stamped, producer_action rules);
+  void release(const std::string& producer);
+  [[nodiscard]] std::optional<failure> no_room_for(const std::string& producer, naming named) const;
   void record(committed_producer& into, const remembered_batch& batch) const;
   void settle_pending(std::string_view producer, log_index entry);
   void settle_pending(const producer_record& r);
@@ -184,16 +188,17 @@ void producers::impl::forget(in_order_of_use& order, in_order_of_use::iterator w
 }
 
 /// Keeps the bounds. `but` has just been used and stays.
-void producers::impl::forget_but(std::string_view but, wall_time stamped) {
+void producers::impl::forget_but(std::string_view but, wall_time stamped, producer_action rules) {
   const auto oldest = [but](in_order_of_use& order) {
     const auto first = order.begin();
     return first != order.end() && first->second == but ? std::next(first) : first;
   };
-  for (auto& order : by_use)
+  const auto kinds = rules == producer_action::open_and_forget ? worths : worths - 1;
+  for (auto& order : std::span{by_use}.first(kinds))
     for (auto each = oldest(order); each != order.end() && each->first + limits.age_max < stamped;
          each = oldest(order))
       forget(order, each);
-  for (std::size_t of = 0; of < worths && committed.size() > limits.producers_max;) {
+  for (std::size_t of = 0; of < kinds && committed.size() > limits.producers_max;) {
     auto& order = by_use[of];
     const auto kept = of + 1 < worths ? limits.producers_max / places_of_drawn : 0;
     if (const auto first = oldest(order); order.size() > kept && first != order.end())
@@ -201,6 +206,37 @@ void producers::impl::forget_but(std::string_view but, wall_time stamped) {
     else
       ++of;
   }
+}
+
+void producers::impl::release(const std::string& producer) {
+  for (std::size_t growths = 0; growths <= growths_max; ++growths)
+    if (const auto found = committed.find(grown_producer(producer, growths));
+        found != committed.end()) {
+      order_of(found->first, found->second.named).erase({found->second.last_used, found->first});
+      committed.erase(found);
+    }
+}
+
+std::optional<failure> producers::impl::no_room_for(const std::string& producer,
+                                                    naming named) const {
+  const auto& chosen = by_use[static_cast<std::size_t>(worth::may_be_asked)];
+  const auto is_new = [this](const auto& each) {
+    const auto& openings = each.second.openings;
+    return !openings.empty() && find(each.first) == nullptr &&
+           worth_of(each.first, openings.back().named) == worth::may_be_asked;
+  };
+  if (worth_of(producer, named) != worth::may_be_asked || view_of(producer).holder() ||
+      chosen.size() + static_cast<std::size_t>(std::ranges::count_if(pending, is_new)) <
+          limits.producers_max)
+    return std::nullopt;
+  auto text = producer_label(producer) + " is new, and a partition has the " +
+              std::to_string(limits.producers_max) +
+              " names that producers.producers-max allows: release one with `waybill topic "
+              "release-producer TOPIC NAME`";
+  if (!chosen.empty())
+    text += ". '" + std::string{chosen.begin()->second} + "' is idle the longest, since " +
+            iso_time(chosen.begin()->first);
+  return not_applied({ec::limit_reached, std::move(text)});
 }
 
 void producers::impl::record(committed_producer& into, const remembered_batch& batch) const {
@@ -268,16 +304,17 @@ void producers::apply(const batch_claim& claim, const log_position& entry, messa
   impl_->settle_pending(claim.producer, entry.index);
   const auto count = impl_->committed.size();
   auto& producer = impl_->touch(claim.producer, stamped);
-  const bool is_known = impl_->committed.size() == count;
   producer.opened = std::max(producer.opened, claim.opened);
   impl_->record(producer, {claim.number, claim.hash, entry, first, messages});
-  if (is_known)
+  if (impl_->committed.size() == count) // it was known
     return;
   producer.since = entry.hash.low | 1;
-  impl_->forget_but(claim.producer, stamped);
+  impl_->forget_but(claim.producer, stamped, producer_action::open);
 }
 
 void producers::apply(const producer_record& r, wall_time stamped, std::uint32_t partitions) {
+  if (r.action == producer_action::release)
+    return impl_->release(r.producer);
   impl_->settle_pending(r);
   impl_->highest = std::max(impl_->highest, r.opened.value);
   const bool is_known = impl_->find(r.producer) != nullptr;
@@ -296,7 +333,7 @@ void producers::apply(const producer_record& r, wall_time stamped, std::uint32_t
     producer.opened = r.opened;
     producer.instance = r.instance;
   }
-  impl_->forget_but(r.producer, stamped);
+  impl_->forget_but(r.producer, stamped, r.action);
 }
 
 void producers::snapshot(partition_snapshot& into) const {
@@ -384,13 +421,13 @@ void producers::appended(const batch_claim& claim, log_index entry) {
 }
 
 opening_verdict producers::judge_opening(const std::string& producer, std::uint64_t instance,
-                                         bool take_over, naming named,
-                                         const std::string& user) const {
+                                         bool take_over, naming named, const std::string& user,
+                                         producer_action action) const {
   if (instance == 0)
     return failure{ec::bad_argument, producer_label(producer) +
                                          " was opened with instance 0: it must be a random number"};
   const append_opening opening{
-      {producer, producer_epoch{impl_->highest + 1}, instance, named, user}};
+      {producer, producer_epoch{impl_->highest + 1}, instance, named, user, action}};
   const auto* known = impl_->find(producer);
   const auto* waiting = impl_->find_pending(producer);
   const auto is_another = [&user](const auto& by) { return !by.user.empty() && by.user != user; };
@@ -398,8 +435,10 @@ opening_verdict producers::judge_opening(const std::string& producer, std::uint6
                         (waiting && std::ranges::any_of(waiting->openings, is_another))))
     return failure{ec::not_allowed,
                    producer_label(producer) + " belongs to another user: choose another name"};
-  if (take_over)
-    return opening;
+  if (take_over) {
+    auto why = action == producer_action::open ? impl_->no_room_for(producer, named) : std::nullopt;
+    return why ? opening_verdict{*std::move(why)} : opening;
+  }
   if (waiting && !waiting->openings.empty()) {
     // An opening's number may be told only once committed. If this leader fell before that, the
     // next might give the number to another client. So the holder gets a further opening, and
@@ -428,6 +467,13 @@ std::size_t producers::count_asked_for() const {
 }
 
 std::size_t producers::count() const { return impl_->committed.size(); }
+
+bool producers::knows(const std::string& producer) const {
+  for (std::size_t growths = 0; growths <= growths_max; ++growths)
+    if (impl_->view_of(grown_producer(producer, growths)).holder())
+      return true;
+  return false;
+}
 
 batch_number producers::last_number(std::string_view producer) const {
   return impl_->view_of(producer).last_number();

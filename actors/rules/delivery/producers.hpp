@@ -46,18 +46,17 @@ using opening_verdict = std::variant<append_opening, still_holder, failure>;
 /// The batches that each producer name has sent to one partition, across all its openings. A client
 /// that reopens a name after a crash and repeats a batch gets the first receipt.
 ///
-/// Bounds: the newest `remembered_batches` of each producer; `producers_max`; and `age_max`,
-/// measured only by the entries' stamps. All replicas of a partition must have the same limits, or
-/// their states differ. Beyond `producers_max`, names drawn at random are forgotten first. No
-/// client reopens such a name, and its holder risks only its unanswered batches. Next go names that
-/// look drawn, from clients that do not say where their name comes from. Each of these two kinds
-/// keeps a sixteenth of the places, so that some can send while all other places are taken.
+/// Bounds: the newest `remembered_batches` of each producer, and `producers_max` chosen names. Such
+/// a name stays until it is released, so at the limit new ones are refused. Other names are
+/// forgotten after `age_max`, measured only by the entries' stamps, and beyond `producers_max`:
+/// first those drawn at random, whose holders risk only their unanswered batches; then those that
+/// look drawn, from clients that do not say; then the nodes' own. Each of these kinds keeps a
+/// sixteenth of `producers_max`, so that some can send while all other places are taken. All
+/// replicas of a partition must have the same limits, or their states differ.
 ///
 /// A forgotten producer is `unknown_producer` until it is opened again. Its series then begins
 /// anew, with last number 0. `previous` stops a client in the middle of its old series
-/// (`out_of_order`). If a client reopens, is told 0, and sends batch 1 after 0 again, the batch is
-/// taken as new. That is by design: nothing is left to compare the batch with. `age_max` is how
-/// long a client may wait.
+/// (`out_of_order`).
 ///
 /// An opening's number (`opened`) never repeats in a partition, even after its producer was
 /// forgotten. It is above every opening's number that this leader has seen, and above the
@@ -77,9 +76,7 @@ public:
   /// that producer anew, without a holder that could reconnect.
   void apply(const batch_claim& claim, const log_position& entry, message_offset first,
              std::uint32_t messages, wall_time stamped);
-  /// Applies a committed opening. Beyond `producers_max`, forgets the longest unused producer of
-  /// the least valuable kind. Also forgets every producer older than `age_max` by the entries'
-  /// stamps.
+  /// Applies a committed release, or an opening, which makes other names keep their bounds.
   void apply(const producer_record& r, wall_time stamped, std::uint32_t partitions = 0);
   void snapshot(partition_snapshot& into) const;
 
@@ -97,13 +94,17 @@ public:
   /// hold the producer already. An uncommitted opening counts, but its number must not be told yet,
   /// so its holder gets a further opening.
   /// @errors in the verdict: `fenced`, `unknown_producer` (no `take_over` and no holder: open it
-  ///   anew), `bad_argument` (instance 0), `not_allowed` (the name is another user's)
+  ///   anew), `bad_argument` (instance 0), `not_allowed` (the name is another user's),
+  ///   `limit_reached` (a new chosen name)
   /// @param user owns the name from its first opening on; empty: an administrator, who may open any
   [[nodiscard]] opening_verdict judge_opening(const std::string& producer, std::uint64_t instance,
                                               bool take_over, naming named = naming::untold,
-                                              const std::string& user = {}) const;
+                                              const std::string& user = {},
+                                              producer_action action = producer_action::open) const;
   /// The opening was put into the leader's log.
   void appended(const producer_record& r);
+  /// Whether a release of the name would forget anything.
+  [[nodiscard]] bool knows(const std::string& producer) const;
   /// The highest number taken, committed or appended; 0: none.
   [[nodiscard]] batch_number last_number(std::string_view producer) const;
   /// The batch with `last_number`. Its message count is known only once it is committed.
@@ -113,8 +114,7 @@ public:
   [[nodiscard]] std::uint64_t known_since(std::string_view producer) const;
   /// The `growth_state::count` at the name's first opening.
   [[nodiscard]] std::uint32_t first_count(std::string_view producer) const;
-  /// The number of remembered producers, and of those that a client may open again. Something is
-  /// lost only when the latter are too many.
+  /// The number of remembered producers, and of those with chosen names.
   [[nodiscard]] std::size_t count() const;
   [[nodiscard]] std::size_t count_asked_for() const;
 

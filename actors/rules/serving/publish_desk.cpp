@@ -35,8 +35,9 @@ void publish_desk::open(const opening_request& request, answer_to<opened_here> a
   if (is_request_producer(request.producer))
     return open_request(request, std::move(answer));
   auto& senders = lead.state().senders();
-  const auto verdict = senders.judge_opening(request.producer, request.instance, request.take_over,
-                                             request.named, request.user);
+  const auto verdict = senders.judge_opening(
+      request.producer, request.instance, request.take_over, request.named, request.user,
+      context_.has_version_0_4() ? producer_action::open : producer_action::open_and_forget);
   if (const auto* const why = std::get_if<failure>(&verdict))
     return answer(*why);
   if (const auto* const holder = std::get_if<still_holder>(&verdict))
@@ -56,6 +57,22 @@ void publish_desk::open(const opening_request& request, answer_to<opened_here> a
                       answer(outcome.error());
                   });
   senders.appended(record);
+}
+
+void publish_desk::release(const std::string& producer, const answer_to<void>& answer) {
+  if (const auto why = context_.lead().refusal())
+    return answer(*why);
+  if (is_transfer_producer(producer))
+    return answer(failure{ec::not_allowed, "a redrive's producer is forgotten by itself"});
+  if (!context_.lead().state().senders().knows(producer))
+    return answer(failure{ec::not_found, "topic \"" + context_.lead().terms().topic +
+                                             "\" knows no producer '" + producer + "'"});
+  context_.append(
+      entry_kind::producer,
+      producer_record{.producer = producer, .opened = {}, .action = producer_action::release},
+      [answer](const result<applied_entry>& outcome) {
+        answer(outcome ? result<void>{} : outcome.error());
+      });
 }
 
 void publish_desk::open_request(const opening_request& request, answer_to<opened_here> answer) {

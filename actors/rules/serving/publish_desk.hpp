@@ -42,6 +42,8 @@ public:
   /// Answers once the opening is committed. A request over HTTP needs none; with `take_over` it
   /// claims its key. @errors as `producers::judge_opening`, `request_keys::judge_claim`
   void open(const opening_request& request, answer_to<opened_here> answer);
+  /// Forgets a producer's name. @errors `not_found`
+  void release(const std::string& producer, const answer_to<void>& answer);
   /// Answers once the batch is committed; for a `local` topic, once the leader's disk has it,
   /// unless it is a Kafka client's or a transaction's.
   void publish(const publish_request& request, receipt_to answer,

@@ -1,4 +1,4 @@
-// `waybill topic`: create, set, list, describe, delete; `purge` has a file of its own.
+// `waybill topic`: create, set, list, describe, release-producer, delete; `purge` has its own file.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
@@ -20,6 +20,7 @@ namespace {
 
 struct topic_command : topic_request {
   std::string name;
+  std::string producer;
   std::string like; ///< the topic whose settings a new one gets
   bool yes = false, if_not_exists = false;
   disposal how = disposal::to_trash;
@@ -204,10 +205,9 @@ std::string growth_text(const topic_info& topic) {
     return {};
   return paragraph("It has grown from " + joined(counts, " to ") + " to " +
                    counted(topic.partitions.size(), "partition") + "." +
-                   (is_compacted(topic.kafka)
-                        ? " A key that has moved keeps its old value in its "
-                          "old partition, where neither a new value nor a tombstone removes it."
-                        : ""));
+                   (is_compacted(topic.kafka) ? " A key that moved before compaction was turned on "
+                                                "keeps its old value in its old partition."
+                                              : ""));
 }
 
 std::string compaction_text(const topic_info& topic) {
@@ -343,9 +343,15 @@ status remove(context& c, const topic_command& s) {
   return status::done;
 }
 
-} // namespace
-
-namespace {
+status release(context& c, const topic_command& s) {
+  client cluster = c.connect();
+  if (!s.yes && !confirmed_by_user("What producer " + s.producer + " sends again to " + s.name +
+                                   " will be stored again."))
+    throw client_error{{ec::not_allowed, "Producer " + s.producer + " was not released."}};
+  answer(c, release_producer(cluster, s.name, s.producer),
+         "Producer " + s.producer + " was released.\n");
+  return status::done;
+}
 
 constexpr const char* on_retention =
     "By default, a message is kept until every group has settled it, and forever if there is no "
@@ -420,6 +426,7 @@ void add_topic_commands(command_spec& app, context& c) {
   one->callback([s, &c] { c.run = [s, &c] { return describe(c, *s); }; });
 
   add_purge_command(*topic, c);
+  add_release_command(*topic, c, s);
 
   auto* gone =
       topic->add_subcommand("delete", "Delete a topic and all its messages, after confirmation");

@@ -32,7 +32,7 @@ reply set_topic(call& c) {
   if (change.is_empty())
     throw bad_argument("nothing to set: give partitions, replicas, compact, keep, retain_age, "
                        "retain_bytes, history, trash, "
-                       "fetch_ignores_times or kafka_configs");
+                       "shared, fetch_ignores_times or kafka_configs");
   return admin::changed_json(admin::change_topic(c.depot(), c.name("topic"), change));
 }
 
@@ -43,6 +43,12 @@ reply purge_topic(call& c) {
     c.confirm(wish.topic);
   const auto topic = c.depot().describe_topic(wish.topic);
   return admin::purged_json(wish, admin::purge_topic(c.depot(), wish, topic, [](const auto&) {}));
+}
+
+reply release_producer(call& c) {
+  const auto topic = c.name("topic"), producer = c.name("producer");
+  c.confirm(producer);
+  return admin::release_producer(c.depot(), topic, producer);
 }
 
 reply delete_topic(call& c) {
@@ -60,6 +66,7 @@ endpoints topic_endpoints() {
           {"describeTopic", lane::asking, describe_topic},
           {"setTopic", lane::asking, set_topic},
           {"purgeTopic", lane::asking, purge_topic, effect::looks},
+          {"releaseProducer", lane::asking, release_producer},
           {"deleteTopic", lane::asking, delete_topic}};
 }
 

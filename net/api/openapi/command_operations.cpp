@@ -52,6 +52,11 @@ void add_topic_operations(operation_table& table) {
       .with_body(admin::purge_arguments(purge))
       .confirmed_in_body("The topic's name")
       .returns("TopicPurged");
+  table
+      .add("DELETE /v1/topics/{topic}/producers/{producer}", "releaseProducer",
+           "Forget a producer's name, so that its repeats are stored again")
+      .confirmed("The producer's name")
+      .returns("ReleaseProducerAnswer");
 }
 
 void add_group_operations(operation_table& table) {

@@ -68,6 +68,7 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &set_topic_request::call,
                                  &set_kafka_options_request::call,
                                  &grow_topic_request::call,
+                                 &release_producer_request::call,
                                  &list_topics_request::call,
                                  &describe_topic_request::call,
                                  &delete_topic_request::call,

@@ -54,6 +54,8 @@ public:
       case 3:
         if (draw(10) == 0)
           restart();
+        else if (draw(5) == 0)
+          scene_.release("p" + std::to_string(draw(5)));
         break;
       default:
         publish();
@@ -139,12 +141,17 @@ private:
   }
   /// Followers apply the same entries; one of them is now and then restored from a snapshot.
   void committed(const logged& e) {
+    const auto before = snapshot_of(follower_, {});
     apply_to(follower_, e);
     apply_to(restored_, e);
     const auto leader = snapshot_of(scene_.rules, e.at.index);
     REQUIRE(snapshot_of(follower_, e.at.index) == leader);
     REQUIRE(snapshot_of(restored_, e.at.index) == leader);
-    REQUIRE(leader.producers.size() <= limits_.producers_max);
+    REQUIRE(follower_.count() - follower_.count_asked_for() <= limits_.producers_max);
+    const bool releases = e.opening && e.opening->action == producer_action::release;
+    for (const auto& each : before.producers)
+      REQUIRE((each.named == naming::drawn || follower_.knows(each.producer) ||
+               (releases && e.producer == each.producer)));
     for (const auto& each : leader.producers)
       REQUIRE(each.batches.size() <= limits_.remembered_batches);
     if (draw(5) == 0)

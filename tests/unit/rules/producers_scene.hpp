@@ -63,8 +63,9 @@ public:
     return verdict;
   }
   opening_verdict try_open(const std::string& producer, std::uint64_t instance, bool take_over,
-                           naming named = naming::untold, const std::string& user = {}) {
-    auto verdict = rules.judge_opening(producer, instance, take_over, named, user);
+                           std::optional<naming> named = {}, const std::string& user = {}) {
+    auto verdict = rules.judge_opening(producer, instance, take_over, named.value_or(usual_naming),
+                                       user, action);
     if (const auto* opening = std::get_if<append_opening>(&verdict)) {
       log.push_back({next_position(), now, opening->record, producer, {}, next_offset});
       rules.appended(opening->record);
@@ -73,11 +74,17 @@ public:
   }
   /// Opened anew, and committed with all before.
   producer_epoch open(const std::string& producer, std::uint64_t instance = 1,
-                      naming named = naming::untold) {
+                      std::optional<naming> named = {}) {
     const auto verdict = try_open(producer, instance, true, named);
     const auto opened = std::get<append_opening>(verdict).record.opened;
     commit_all();
     return opened;
+  }
+  /// Not committed.
+  void release(const std::string& producer) {
+    const producer_record record{
+        .producer = producer, .opened = {}, .action = producer_action::release};
+    log.push_back({next_position(), now, record, producer, {}, next_offset});
   }
   const logged& commit_one() {
     committed.push_back(std::move(log.front()));
@@ -105,6 +112,8 @@ public:
   [[nodiscard]] log_index committed_index() const { return log_index{next_ - 1 - log.size()}; }
 
   producers rules;
+  naming usual_naming = naming::untold;
+  producer_action action = producer_action::open;
   std::deque<logged> log; ///< not committed
   std::deque<logged> committed;
   wall_time now{milliseconds{1'000'000}};

@@ -192,6 +192,7 @@ TEST_CASE("an opening keeps what its producer has sent", "[producers]") {
 
 TEST_CASE("beyond the most producers the one unused for longest is forgotten", "[producers]") {
   scene s{{.producers_max = 3}};
+  s.usual_naming = naming::drawn;
   std::map<std::string, producer_epoch> opened;
   for (const std::string name : {"a", "b", "c"}) {
     s.now += milliseconds{10};
@@ -206,6 +207,32 @@ TEST_CASE("beyond the most producers the one unused for longest is forgotten", "
   CHECK(code_of(s.try_open("b", 1, false)) == ec::unknown_producer);
   CHECK(std::holds_alternative<already_committed>(s.publish("a", opened["a"], 1, 0, 11)));
   CHECK(std::holds_alternative<take_it>(s.publish("c", opened["c"], 1, 0, 1)));
+}
+
+TEST_CASE("a chosen name stays until it is released, and at the limit new ones are refused",
+          "[producers]") {
+  scene s{{.producers_max = 2, .age_max = milliseconds{1'000}}};
+  (void)s.send("old", s.open("old"), 1, 11);
+  s.now += milliseconds{5'000};
+  (void)s.try_open("uncommitted", 1, true);
+  const auto refused = s.try_open("third", 1, true);
+  REQUIRE(code_of(refused) == ec::limit_reached);
+  CHECK_THAT(std::get<failure>(refused).detail,
+             Catch::Contains("release-producer") && Catch::Contains("'old'"));
+  (void)s.open("waybill.amqp.n1", 1, naming::chosen);
+  CHECK(std::holds_alternative<already_committed>(s.publish("old", s.open("old", 2), 1, 0, 11)));
+  s.release("old");
+  s.commit_all();
+  CHECK_FALSE(s.rules.knows("old"));
+  CHECK(std::holds_alternative<append_opening>(s.try_open("third", 1, true)));
+}
+
+TEST_CASE("an opening of release 0.3.0 forgets chosen names, as its replicas do", "[producers]") {
+  scene s{{.producers_max = 1}};
+  s.action = producer_action::open_and_forget;
+  (void)s.open("first");
+  (void)s.open("second");
+  CHECK_FALSE(s.rules.knows("first"));
 }
 
 TEST_CASE("whose name nobody opens again is forgotten before all others", "[producers]") {
@@ -241,13 +268,13 @@ TEST_CASE("producers without a name send side by side, however many names were c
     opened[each] = s.open(each, 1, named);
   for (std::uint64_t i = 1; i < 100; ++i) {
     s.now += milliseconds{10};
-    (void)s.open("nightly-" + std::to_string(i), 1, naming::chosen);
+    (void)s.try_open("nightly-" + std::to_string(i), 1, true, naming::chosen);
     for (const auto& each : drawn)
       REQUIRE(std::holds_alternative<take_it>(s.publish(each, opened[each], i, i - 1, i)));
     s.commit_all();
   }
-  CHECK(s.rules.count() == 32);
-  CHECK(s.rules.count_asked_for() == 30);
+  CHECK(s.rules.count() == 34);
+  CHECK(s.rules.count_asked_for() == 32);
 }
 
 TEST_CASE("a chosen name that looks like a drawn one is kept as long as the others",
@@ -264,6 +291,7 @@ TEST_CASE("a chosen name that looks like a drawn one is kept as long as the othe
 
 TEST_CASE("who was just opened is not the one to be forgotten", "[producers]") {
   scene s{{.producers_max = 1}};
+  s.usual_naming = naming::drawn;
   (void)s.open("b"); // at the same moment, and behind it by name
   const auto opened = s.open("a");
   CHECK(std::holds_alternative<take_it>(s.publish("a", opened, 1, 0, 1)));
@@ -273,6 +301,7 @@ TEST_CASE("who was just opened is not the one to be forgotten", "[producers]") {
 TEST_CASE("a producer is forgotten by the stamps of entries, once it is unused for too long",
           "[producers]") {
   scene s{{.producers_max = 10, .remembered_batches = 10, .age_max = milliseconds{1'000}}};
+  s.usual_naming = naming::drawn;
   const auto old = s.open("old");
   s.now += milliseconds{1'000};
   (void)s.open("other");
@@ -290,6 +319,7 @@ TEST_CASE("a producer is forgotten by the stamps of entries, once it is unused f
 TEST_CASE("a forgotten producer begins anew when it is opened, and is stopped in mid-series",
           "[producers]") {
   scene s{{.producers_max = 1}};
+  s.usual_naming = naming::drawn;
   const auto old = s.open("loader");
   (void)s.send("loader", old, 1, 11);
   (void)s.send("loader", old, 2, 12);
@@ -306,6 +336,7 @@ TEST_CASE("a forgotten producer begins anew when it is opened, and is stopped in
 
 TEST_CASE("a batch in the log survives that its producer is forgotten meanwhile", "[producers]") {
   scene s{{.producers_max = 1}};
+  s.usual_naming = naming::drawn;
   const auto opened = s.open("loader", 5);
   (void)s.send("loader", opened, 1, 11);
   (void)s.try_open("other", 1, true);
@@ -324,13 +355,14 @@ TEST_CASE("a batch in the log survives that its producer is forgotten meanwhile"
 TEST_CASE("an opening's number comes once, also after forgetting and a restart", "[producers]") {
   const producer_limits limits{.producers_max = 1};
   scene before{limits};
+  before.usual_naming = naming::drawn;
   const auto old = before.open("loader");
   for (int i = 0; i < 5; ++i)
     (void)before.open("other");
   // The checkpoint knows nothing of the loader but how far the log goes.
   scene after{limits, snapshot_of(before.rules, before.committed_index()),
               before.committed_index().value + 1};
-  const auto anew = after.open("loader");
+  const auto anew = after.open("loader", 1, naming::drawn);
   CHECK(anew > old);
   CHECK(anew.value <= after.committed_index().value);
   CHECK(code_of(after.publish("loader", old, 1, 0, 1)) == ec::fenced);
@@ -350,7 +382,7 @@ TEST_CASE("an opening's number is above the checkpoint's index and all openings 
   replica.apply({"other", producer_epoch{31}, 1}, wall_time{});
   const batch_claim late{"loader", producer_epoch{30}, batch_number{1}, {}, {1, 1}};
   replica.apply(late, {log_index{40}, epoch{1}, {}}, message_offset{0}, 1, wall_time{});
-  const auto verdict = replica.judge_opening("loader", 1, true); // the other one is forgotten
+  const auto verdict = replica.judge_opening("loader", 1, true);
   CHECK(std::get<append_opening>(verdict).record.opened == producer_epoch{32});
 }
 

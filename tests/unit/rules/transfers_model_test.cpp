@@ -118,7 +118,7 @@ private:
   }
 
   producer_epoch open_at_target(const std::string& producer) {
-    const auto opened = target_.open(producer, 1 + below(1'000'000));
+    const auto opened = target_.open(producer, 1 + below(1'000'000), naming::drawn);
     answer_committed();
     return opened;
   }
