@@ -119,6 +119,7 @@ void grow_topic(const topic_details& topic, const growth_options& options,
       return reply.refuse(
           {ec::partition_offline, partition_text(topic.name, partition.number) +
                                       " has no leader, so the topic cannot grow now; try again"});
+    asked.has_compacted_messages |= is_compacted(topic.kafka) && partition.next > partition.first;
     for (const auto& each : partition.groups)
       if (each.policy.ordered && !options.break_order)
         asked.ordered_group = each.group;

@@ -33,7 +33,7 @@ struct topic_record {
   durability confirms = durability::replicated;
   /// That each partition should have, also while it has fewer; 0: nobody knows.
   std::uint32_t replicas = 0;
-  kafka_topic_options kafka{};
+  kafka_topic_options kafka{.partitioner = key_partitioner::fnv1a}; ///< as a record that names none
   std::optional<topic_deletion> deletion{}; ///< it is in the trash, or on its way there
   /// Of two records with one id, that with more renames holds.
   std::uint32_t renames = 0;

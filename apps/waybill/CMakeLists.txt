@@ -45,7 +45,8 @@ add_library(waybill_commands STATIC
   export/export.cpp export/import.cpp
   group/backlog.cpp group/group.cpp group/group_seek.cpp group/why_text.cpp
   node/connection.cpp node/node.cpp node/node_can_stop.cpp node/partition.cpp node/partition_moves.cpp node/rebalance.cpp
-  publish/input_options.cpp publish/line_sender.cpp publish/other_input.cpp publish/publish.cpp
+  publish/input_options.cpp publish/line_sender.cpp publish/numbered_sender.cpp
+  publish/other_input.cpp publish/publish.cpp
   publish/preparing.cpp publish/publish_options.cpp
   restore/commands.cpp restore/definitions.cpp restore/catalog_as_of.cpp restore/from_archive.cpp restore/from_cluster.cpp
   restore/refetch.cpp restore/report.cpp restore/source_changes.cpp restore/standby.cpp
@@ -65,7 +66,7 @@ target_link_libraries(waybill_commands PRIVATE waybill_archive waybill_records w
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
 # Only the unit `parser` includes CLI11.
 waybill_units(waybill_commands PRECOMPILED json
-  HOT messages "/(consume|export|import|line_sender|other_input|preparing|publish)[.]"
+  HOT messages "/(consume|export|import|line_sender|numbered_sender|other_input|preparing|publish)[.]"
   HOT messages "^bench/(load|reading|receiver)|^copy/(acknowledger|copy_run|partition_copier|routing|source_log)"
   COLD parser "^all_commands|^common/(advice|help|options)[.]|^(backup|restore|bench|cluster)/")
 include(embed)

@@ -196,6 +196,9 @@ public:
   [[nodiscard]] std::uint64_t topic_id() const;
   /// For `send_numbered`: see `producer_options::follows_growth`. It never changes.
   [[nodiscard]] std::uint32_t partitions() const;
+  /// The count at the name's first opening, also with `follows_growth`. 0: a partition that may
+  /// know a lower one had no leader.
+  [[nodiscard]] std::uint32_t pinned_partitions() const;
   /// The count that the topic was created with.
   [[nodiscard]] std::uint32_t first_partitions() const;
   /// The topic's, for `partition_of_key`.

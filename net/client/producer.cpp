@@ -384,7 +384,7 @@ producer::impl::numbered_objection(std::uint32_t partition, batch_number number,
   if (messages.empty() || number == batch_number{} || numbering_ == numbering::ours)
     return failure{ec::bad_argument, "a numbered batch needs messages, a number above 0, and a "
                                      "producer that sends only numbered batches"};
-  if (!has_pinned_count_)
+  if (pinned_count_ == 0 && !options_.follows_growth)
     return failure{ec::partition_offline,
                    "a partition of topic '" + topic_ +
                        "' had no leader when this producer was opened: open it again"};

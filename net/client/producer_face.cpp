@@ -132,6 +132,7 @@ std::vector<std::uint64_t> producer::known_since() const { return impl_->known_s
 std::uint64_t producer::topic_id() const { return impl_->first_topic_id(); }
 std::vector<last_batch> producer::last_batches() const { return impl_->last_batches(); }
 std::uint32_t producer::partitions() const { return impl_->partitions(); }
+std::uint32_t producer::pinned_partitions() const { return impl_->pinned_partitions(); }
 std::uint32_t producer::first_partitions() const { return impl_->first_partitions(); }
 key_partitioner producer::partitioner() const { return impl_->partitioner(); }
 void producer::flush() { impl_->flush(); }

@@ -32,11 +32,12 @@ void producer::impl::add_lanes(std::uint32_t count) {
 /// Under the lock, at the first opening.
 void producer::impl::pin_count(wire::OpenProducerOutcome::Ok::Reader ok) {
   first_count_ = ok.getFirstCount();
-  if (first_count_ >= counts_.back() || options_.follows_growth)
+  const bool has_grown = first_count_ < counts_.back();
+  pinned_count_ = has_grown ? std::min(ok.getPinned(), counts_.back()) : counts_.back();
+  if (!has_grown || options_.follows_growth)
     return;
-  has_pinned_count_ = ok.getPinned() > 0;
-  if (has_pinned_count_)
-    first_last_.resize(std::min(ok.getPinned(), counts_.back()));
+  if (pinned_count_ > 0)
+    first_last_.resize(pinned_count_);
   else
     std::ranges::fill(first_last_, last_batch{{}, 0, false});
   first_since_.resize(first_last_.size());

@@ -77,6 +77,7 @@ struct producer::impl final : std::enable_shared_from_this<impl> {
   [[nodiscard]] std::uint64_t first_topic_id() const { return first_topic_id_; }
   [[nodiscard]] key_partitioner partitioner() const { return partitioner_; }
   [[nodiscard]] std::uint32_t first_partitions() const { return first_count_; }
+  [[nodiscard]] std::uint32_t pinned_partitions() const { return pinned_count_; }
   [[nodiscard]] std::uint32_t partitions() const {
     return static_cast<std::uint32_t>(first_last_.size());
   }
@@ -339,7 +340,7 @@ private:
   std::vector<std::uint32_t> filling_; ///< lanes that may have an open batch
   std::vector<std::vector<client_parts::pending_message>> spare_lists_; ///< empty, with capacity
   bool pump_posted_ = false;
-  bool has_pinned_count_ = true; ///< else numbered batches might go to other partitions than before
+  std::uint32_t pinned_count_ = 0; ///< 0: numbered batches might go to other partitions than before
   steady_time pumps_by_ = steady_time::max(); ///< the loop looks by then, without being woken
   numbering numbering_ = numbering::undecided;
   std::uint32_t keyless_ = 0; ///< the partition whose turn it is

@@ -182,7 +182,8 @@ enum class settings_source : std::uint8_t {
 
 /// The settings of a topic that matter to Kafka's clients.
 struct kafka_topic_options {
-  key_partitioner partitioner = key_partitioner::fnv1a; ///< never changes
+  /// Never changes. FNV-1a is for a topic that stands in for one of release 0.3.0 or earlier.
+  key_partitioner partitioner = key_partitioner::murmur2;
   bool fetch_ignores_times = false; ///< Fetch returns delayed and expired messages like any others
   std::map<std::string, std::string>
       configs{};                              ///< all settings that have no member, by Kafka's name

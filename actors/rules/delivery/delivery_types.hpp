@@ -19,6 +19,9 @@ namespace waybill {
 struct moment {
   milliseconds steady{}; ///< since an origin of this process; never falls. Leases run on it
   wall_time wall{};      ///< what is stamped into entries
+  /// By how much `wall` is ahead of the clock, where it is a time of the log, which never falls.
+  milliseconds ahead{};
+  [[nodiscard]] wall_time clock() const { return wall - ahead; }
 };
 
 /// Number of a proposal, counted from 1 by the leader; not replicated.

@@ -10,12 +10,13 @@ struct growth_question {
   std::string topic;
   count_history counts;
   std::uint32_t wanted = 0;
-  std::string ordered_group{}; ///< one whose order has to be kept; empty: there is none
+  std::string ordered_group{};         ///< one whose order has to be kept; empty: there is none
+  bool has_compacted_messages = false; ///< it is compacted, and not empty
 };
 
 /// A refusal of the count names the next valid one.
-/// @errors `bad_argument`: it is lower; `rejected`: it would break order, or the topic is an
-/// internal one; `limit_reached`
+/// @errors `bad_argument`: it is lower; `rejected`: it would break order or compaction, or the
+/// topic is an internal one; `limit_reached`
 [[nodiscard]] inline result<void> check_count(const growth_question& asked) {
   const auto now = asked.counts.back();
   const auto topic = "topic \"" + asked.topic + "\"";
@@ -30,6 +31,10 @@ struct growth_question {
   if (asked.wanted < now)
     return failure{ec::bad_argument, topic + " has " + std::to_string(now) +
                                          " partitions, and cannot have fewer" + advice};
+  if (asked.has_compacted_messages)
+    return failure{ec::rejected,
+                   topic + " is compacted and has messages, so keys that move would keep their old "
+                           "values: use `waybill topic create --like` and `waybill copy`"};
   if (asked.wanted % step != 0)
     return failure{ec::rejected, "group \"" + asked.ordered_group + "\" is ordered, so " + topic +
                                      " needs a multiple of its " + std::to_string(now) +

@@ -223,7 +223,7 @@ std::vector<next_step> next_steps(const fs::path& directory, const std::vector<m
   return {
       install,
       {"Create a topic, and a user for a program",
-       {on_node + "topic create orders --keep 1d --partitioner murmur2",
+       {on_node + "topic create orders --keep 1d",
         "(umask 077; ssh root@" + host +
             R"( "waybill user add shop --publish orders --consume 'orders/*' --token" > shop.token))"}},
       client_lines(directory, host)};

@@ -84,9 +84,26 @@ void partition_copier::open_producer() {
         {ec::partition_offline, "a partition of the target " + job_.to.name + " has no leader"}};
   target_count_ = inherited == 0 ? producer_->partitions() : inherited;
   log_.set_target_count(target_count_);
+  if (log_.has_grown_to_target())
+    choose_routing(std::move(options));
   if (const auto id = producer_->topic_id(); id != 0 && id != job_.to.id)
     throw client_error{{ec::unknown_topic, "The target topic " + job_.to.name +
                                                " was deleted and recreated during the copy."}};
+}
+
+/// A copy that began before its source grew goes on by the first count. Otherwise partitions are
+/// kept, under another name, which tells later runs so.
+void partition_copier::choose_routing(producer_options options) {
+  const auto last = producer_->last_batches();
+  const auto has_batch = [](const last_batch& each) { return each.number != batch_number{}; };
+  if (std::ranges::any_of(last, has_batch))
+    return;
+  if (!std::ranges::all_of(last, &last_batch::is_known))
+    throw client_error{
+        {ec::partition_offline, "a partition of the target " + job_.to.name + " has no leader"}};
+  options.name += "-kept";
+  producer_ = job_.target.producer(job_.to.name, options);
+  log_.use_grown_count();
 }
 
 void partition_copier::open() {

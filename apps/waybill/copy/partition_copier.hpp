@@ -57,6 +57,7 @@ private:
 
   void open();
   void open_producer();
+  void choose_routing(producer_options options);
   bool copy_page();
   void stop_at_undecided(browsed_page& page);
   void expect_same_log(const browsed_page& page);

@@ -1,6 +1,8 @@
 // Routes copied messages, and cuts them into batches.
 #include "apps/waybill/copy/routing.hpp"
 
+#include "storage/model/kafka_header.hpp"
+
 namespace waybill::cli::copying {
 
 namespace {
@@ -13,11 +15,21 @@ std::optional<wall_time> time_if_set(wall_time at) {
   return at == wall_time{} ? std::nullopt : std::optional{at};
 }
 
+/// Kafka's clients choose partitions themselves, by hashes that differ.
+bool is_kafka_record(const browsed_message& m) {
+  message_view view{m.key, {}, m.body};
+  view.headers.assign(m.headers.begin(), m.headers.end());
+  return kafka::find_header(view).has_value();
+}
+
 } // namespace
 
 std::uint32_t target_partition(const browsed_message& m, partition_counts counts) {
-  if (counts.source == counts.target &&
-      (m.key.empty() || counts.source_partitioner == counts.target_partitioner))
+  // A key that the topic's own hash has placed may have moved with a growth.
+  const bool goes_by_key =
+      !m.key.empty() && (counts.source_partitioner != counts.target_partitioner ||
+                         (counts.has_grown && !is_kafka_record(m)));
+  if (counts.source == counts.target && !goes_by_key)
     return m.partition % counts.target; // an added partition joins its ancestor
   if (!m.key.empty())
     return partition_of_key(m.key, counts.target, counts.target_partitioner);

@@ -13,6 +13,7 @@ struct partition_counts {
   std::uint32_t source = 1, target = 1;
   key_partitioner source_partitioner = key_partitioner::fnv1a;
   key_partitioner target_partitioner = key_partitioner::fnv1a;
+  bool has_grown = false; ///< `source` is not the source's first count
 };
 
 /// The same in every run, since a later run relies on it to skip messages. Between topics with as

@@ -16,6 +16,13 @@ source_log::source_log(const job& j, std::uint32_t partition)
     counts_.source = j.from.earlier_counts.front();
 }
 
+bool source_log::has_grown_to_target() const {
+  const auto& earlier = job_.from.earlier_counts;
+  return !earlier.empty() && counts_.target != earlier.front() &&
+         (counts_.target == job_.from.partitions.size() ||
+          std::ranges::count(earlier, counts_.target) > 0);
+}
+
 std::uint32_t source_log::target_of(const browsed_message& m) const {
   return target_partition(m, counts_);
 }

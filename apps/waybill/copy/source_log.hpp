@@ -13,6 +13,13 @@ public:
 
   /// As the partition's producer has it, which keeps its count when the target grows.
   void set_target_count(std::uint32_t count) { counts_.target = count; }
+  /// Whether the source has grown to the target's count, and may have grown further.
+  [[nodiscard]] bool has_grown_to_target() const;
+  /// Routes by that count instead of the first one. @pre `has_grown_to_target`
+  void use_grown_count() {
+    counts_.source = counts_.target;
+    counts_.has_grown = true;
+  }
 
   /// The partition of the target for this message.
   [[nodiscard]] std::uint32_t target_of(const browsed_message& m) const;

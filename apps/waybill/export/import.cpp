@@ -79,12 +79,13 @@ public:
     client depot = c_.connect();
     producer_options options;
     options.name = s_.producer;
-    producer opened = depot.producer(s_.topic, options);
+    const numbered_sender::target to{depot, s_.topic, options};
+    producer opened = to.open(0);
     state_ = std::make_shared<send_state>(
         outcome_log::files{{}, output_file::opening::anew, s_.unconfirmed});
     envelope how;
     how.read = [as = how_](std::string_view line) { return *parse_message(line, as); };
-    numbered_sender sender{std::move(opened), std::move(how), state_, 0, sent_as::lines};
+    numbered_sender sender{to, std::move(opened), std::move(how), state_, 0, sent_as::lines};
     if (is_file)
       sender.pass_blocked_partitions();
     start_ = std::chrono::steady_clock::now();

@@ -68,6 +68,8 @@ struct envelope {
   [[nodiscard]] std::string_view key_of(const numbered_line& line) const;
 };
 
+/// A size error is the fault of one message; its neighbours may well be taken.
+[[nodiscard]] bool is_about_size(ec code);
 [[nodiscard]] outgoing_message message_of(const envelope& e, numbered_line line);
 /// The callback for the library that settles this line, or gives it up.
 [[nodiscard]] std::function<void(result<receipt>, outgoing_message)>
@@ -104,17 +106,31 @@ private:
   std::shared_ptr<send_state> state_;
 };
 
+struct sent_batch;
+
 /// Batches are numbered by their last line. Lines are dealt to partitions in blocks, by line number
 /// alone, or each by its own key. A partition has one batch under way. So the node has all of a
 /// partition's lines up to the last number, without a gap. A later run then knows exactly which
 /// lines are missing. Each partition's last batch is sent once more. Another input under the same
 /// name is noticed that way, since its bytes differ.
+///
+/// Each partition count that the runs have met is a *stage*, with a producer name of its own. Only
+/// the last stage gets new lines, so the earlier ones tell every run alike which lines they have.
 class numbered_sender final : public line_sender {
 public:
+  struct target {
+    client& cluster;
+    std::string topic;
+    producer_options options;
+    /// The producer of the stage with that number. @throws client_error
+    [[nodiscard]] producer open(std::size_t growths) const;
+  };
+
+  /// `first`: of stage 0.
   /// `recorded`: how many lines have their receipt from an earlier run.
   /// @throws client_error `bad_argument` when earlier runs have made other messages of the lines
-  numbered_sender(producer p, envelope e, std::shared_ptr<send_state> state, std::uint64_t recorded,
-                  sent_as how);
+  numbered_sender(target to, producer first, envelope e, std::shared_ptr<send_state> state,
+                  std::uint64_t recorded, sent_as how);
   /// For an input that a later run can read again: the lines of a partition that had no leader at
   /// the start are given up on at once, and the other partitions go on to the input's end.
   void pass_blocked_partitions() { passes_blocked_ = true; }
@@ -128,8 +144,15 @@ private:
   using clock = std::chrono::steady_clock;
   enum class reason { is_next, is_compared };
   struct under_way;
+  struct stage {
+    producer sender;
+    std::uint32_t first_lane = 0, count = 0;
+  };
+  /// One partition in one stage.
   struct lane {
     explicit lane(batch_cutter::options o) : cutter{o} {}
+    std::size_t stage = 0;
+    std::uint32_t partition = 0;
     std::uint64_t last = 0;          ///< the batch number that the node had at the start
     std::uint32_t last_messages = 0; ///< of that batch; 0: not known
     bool is_known = true; ///< false: the partition is out of service, and sends to it fail
@@ -137,28 +160,36 @@ private:
     batch_cutter cutter;
     std::optional<clock::time_point> waits_since; ///< of the lines that the cutter holds
   };
-  [[nodiscard]] std::uint32_t partition_of(const numbered_line& line);
-  [[nodiscard]] bool was_elsewhere(const numbered_line& line, std::uint32_t partition);
-  void send_known(std::uint32_t partition, numbered_line line);
-  void cut(std::uint32_t partition, numbered_line line);
-  void send_what_waits(std::uint32_t partition);
-  void release_tail(std::uint32_t partition, std::size_t but);
-  [[nodiscard]] bool must_be_sent(std::uint32_t partition, const line_batch& batch);
-  void submit(std::uint32_t partition, line_batch batch, reason why);
+  void add_stage(producer opened);
+  void add_later_stages();
+  void close_stage();
+  void follow_growth();
+  [[nodiscard]] std::uint32_t lane_of(const numbered_line& line, std::size_t first_stage);
+  // `index` is that of a lane.
+  void route(std::uint32_t index, numbered_line line);
+  void send_all_that_waits();
+  [[nodiscard]] bool was_elsewhere(const numbered_line& line, std::uint32_t index);
+  void send_known(std::uint32_t index, numbered_line line);
+  void cut(std::uint32_t index, numbered_line line);
+  void send_what_waits(std::uint32_t index);
+  void release_tail(std::uint32_t index, std::size_t but);
+  [[nodiscard]] bool must_be_sent(std::uint32_t index, const line_batch& batch);
+  void submit(std::uint32_t index, line_batch batch, reason why);
+  void transmit(const std::shared_ptr<sent_batch>& sent);
   void settle_earlier(const line_batch& batch, fate how);
 
-  producer producer_;
+  target target_;
+  std::vector<stage> stages_;
   envelope envelope_;
   std::shared_ptr<send_state> state_;
   std::uint64_t recorded_;
   batch_numbers numbers_;
-  std::map<std::uint64_t, std::uint32_t>
-      ends_; ///< the node's last batches: the partition by last line
+  std::map<std::uint64_t, std::uint32_t> ends_; ///< the node's last batches: the lane by last line
   std::uint64_t lines_without_key_ = 0;
   std::uint64_t last_line_ = 0;
   bool passes_blocked_ = false;
   std::optional<failure> passed_; ///< why the first line of a blocked partition was given up on
-  std::vector<lane> lanes_;       // by partition
+  std::vector<lane> lanes_;       ///< by stage and partition
   std::shared_ptr<under_way> under_way_;
 };
 

@@ -24,7 +24,8 @@ std::optional<message_trace> find_last(client& depot, const std::string& topic,
   const auto end = partitions[what.partition].next_offset.value;
   for (std::uint64_t back = 1; back <= std::min(end, others_max); ++back) {
     auto found = depot.trace(topic, what.partition, message_offset{end - back});
-    if (found.is_there && found.producer == producer && found.number == what.number)
+    if (found.is_there && found.producer == grown_producer(producer, what.growths) &&
+        found.number == what.number)
       return found;
   }
   return std::nullopt;

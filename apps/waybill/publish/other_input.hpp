@@ -18,6 +18,7 @@ struct compared_batch {
   std::vector<std::uint64_t> bytes; ///< of each message: key, headers and body
   bool has_headers = false;
   std::uint64_t last_line = 0; ///< of the input
+  std::size_t growths = 0;     ///< as in `grown_producer`
 };
 
 /// How this run's messages differ in length from those in the log.

@@ -150,8 +150,10 @@ public:
     check_records(s_, input_);
     client depot = s_.outbox.empty() ? c_.connect() : c_.connect_later();
     std::optional<producer> opened;
+    const numbered_sender::target to{depot, s_.topic, options_of(s_)};
     if (s_.outbox.empty())
-      opened = depot.producer(s_.topic, options_of(s_));
+      opened = s_.producer.empty() || s_.prepare.name ? depot.producer(s_.topic, to.options)
+                                                      : to.open(0);
     const auto recorded = keep_earlier_receipts();
     const auto opening =
         s_.producer.empty() ? output_file::opening::anew : output_file::opening::go_on;
@@ -170,7 +172,7 @@ public:
     else if (s_.producer.empty())
       sender_ = std::make_unique<plain_sender>(std::move(*opened), envelope_, state_);
     else
-      sender_ = resumable_sender(std::move(*opened), recorded);
+      sender_ = resumable_sender(to, std::move(*opened), recorded);
     tell_times();
     start_ = std::chrono::steady_clock::now();
     if (c_.err.shows_progress() && ::isatty(input_.fd()) == 1)
@@ -210,9 +212,10 @@ private:
     };
   }
 
-  std::unique_ptr<line_sender> resumable_sender(producer opened, std::uint64_t recorded) {
-    auto made =
-        std::make_unique<numbered_sender>(std::move(opened), envelope_, state_, recorded, way());
+  std::unique_ptr<line_sender> resumable_sender(const numbered_sender::target& to, producer opened,
+                                                std::uint64_t recorded) {
+    auto made = std::make_unique<numbered_sender>(to, std::move(opened), envelope_, state_,
+                                                  recorded, way());
     if (input_.bytes() > 0)
       made->pass_blocked_partitions();
     return made;

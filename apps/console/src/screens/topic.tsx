@@ -118,7 +118,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
     >
       <p>An empty field keeps its value, and 0 turns a limit off. The maximums also delete unconsumed messages.</p>
       <Field label="Partitions: can only grow" name="partitions" type="number" min={1} />
-      {isCompacted && <p>A key that moves to a new partition also keeps its last value in the old one.</p>}
+      {isCompacted && <p>A compacted topic can grow only while it is empty.</p>}
       <Field label="Replicas" name="replicas" type="number" min={1} />
       <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
       <Field label="History: replay consumed messages for" name="history" placeholder="such as 1d, or default" />

@@ -3,7 +3,7 @@ import { go, linkTo, useQuery } from "../data/address";
 import { at, send, session, type Asking, type Schema } from "../data/api";
 import { whyNot } from "../data/rights";
 import { AsOf, backlogColumns, inColumn, isStale, nameOf, NoTopics } from "../parts/figures";
-import { Action, Field, numberIn, SelectField, type Entered } from "../parts/forms";
+import { Action, Field, numberIn, type Entered } from "../parts/forms";
 import { Screen } from "../parts/layout";
 import { List } from "../parts/list";
 import { Table, type Column } from "../parts/table";
@@ -66,7 +66,6 @@ function NewTopic() {
     >
       <Field label="Name" name="topic" required />
       <Field label="Partitions (can only grow later)" name="partitions" type="number" min={1} placeholder="1" />
-      <SelectField label="Partitioner (murmur2 for Kafka’s clients)" name="partitioner" of={["fnv1a", "murmur2"]} />
       <Field label="Replicas" name="replicas" type="number" min={1} placeholder="the node’s default" />
       <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
     </Action>
