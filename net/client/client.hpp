@@ -291,7 +291,7 @@ struct consume_options {
   /// has.
   std::string filter{};
   /// Every instance gets every message, in a group of its own: see `broadcast_group`. That group
-  /// starts behind the last message.
+  /// starts behind the last message. The consumer is `exclusive`, unless it is `on_request`.
   bool broadcast = false;
   std::string instance{}; ///< for `broadcast`; empty: the host's name
   /// A new group is deleted after this long without a consumer; 0: never. None: one hour for

@@ -26,6 +26,7 @@ consume_options sane(consume_options o) {
   o.threads = std::max(o.threads, 1u);
   if (o.broadcast && !o.expires)
     o.expires = broadcast_expires;
+  o.exclusive = o.exclusive || (o.broadcast && !o.on_request); // else two would get half each
   return o;
 }
 

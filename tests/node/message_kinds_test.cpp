@@ -181,6 +181,8 @@ TEST_CASE_METHOD(node_with_orders,
       .broadcast = true, .instance = "a", .group_created = [&created](const auto&) { ++created; }};
   auto a = depot.subscribe("orders", "cache", first);
   auto b = depot.subscribe("orders", "cache", {.broadcast = true});
+  CHECK_THROWS_WITH(depot.subscribe("orders", "cache", {.broadcast = true}),
+                    Catch::Contains("--instance"));
   orders.send("after");
   CHECK(next_body(a) == "after");
   CHECK(next_body(b) == "after");

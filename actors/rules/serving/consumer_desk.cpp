@@ -19,6 +19,13 @@ constexpr std::size_t ranked_per_turn_max = 5'000; ///< messages of one group
 /// Proposals that are appended and not committed. Later changes gather in the next one.
 constexpr std::size_t proposals_max = 2;
 
+failure instance_in_use(const std::string& group) {
+  return {ec::not_allowed,
+          "another process consumes the broadcast as \"" + group +
+              "\": give each process an instance name of its own (--instance)",
+          request_effect::not_applied, failure_remedy::wait};
+}
+
 failure has_exclusive(const std::string& group, const leader& lead) {
   return {ec::not_allowed,
           "group \"" + group + "\" of " + lead.subject() +
@@ -66,7 +73,8 @@ std::optional<failure> consumer_desk::objection_to(const join_request& request) 
   if (const auto sole = sole_.find(request.group); sole != sole_.end()) {
     if (sole->second == request.consumer || request.credit_bytes == 0)
       return std::nullopt; // a join may be repeated, and a consumer that pauses takes no turn
-    return has_exclusive(request.group, context_.lead());
+    return request.starts_at_end ? instance_in_use(request.group)
+                                 : has_exclusive(request.group, context_.lead());
   }
   const auto count = request.is_sole ? context_.leases().count_of(request.group) : std::nullopt;
   if (count && count->receiving > 0)

@@ -39,8 +39,8 @@ requeues them without counting an attempt, and then prints them.
 with none, consume is refused: `waybill group set` changes it. Without them, the group's filter
 applies.
 
---broadcast gives this instance a group of its own, which starts at the end of the topic. Processes
-with the same --instance share its messages. After --expires without a consumer the group is
+--broadcast gives this instance a group of its own, which starts at the end of the topic. A second
+process with the same --instance is refused. After --expires without a consumer the group is
 deleted; an instance that returns later has a gap, and a note says that its group is new.
 
 --ids FILE records the id of each written message before it is acknowledged. A message that is
