@@ -395,11 +395,14 @@ struct TimedMessage {
   offset @0 :UInt64;
   notBefore @1 :Int64;   # 0: none
   expires @2 :Int64;     # 0: none
+  delayMs @3 :Int64;     # from the publish to `notBefore`, if that was given as a duration; else 0
+  ttlMs @4 :Int64;       # likewise for `expires`
 }
 
 struct ExpiryRun {
   offsets @0 :OffsetRange;   # messages with `inOrder`
   expires @1 :Int64;         # of the last one
+  ttlMs @2 :Int64;           # the longest time to live among them; 0: not known
 }
 
 struct Mark {

@@ -104,7 +104,8 @@ result<timed_messages> times_of(std::string_view batch, message_offset first, wa
       found.emplace_hint(found.end(), message_offset{first.value + each.getPosition()},
                          message_times{time_of(each.getDeliverAt(), each.getDelayMs(), stamped),
                                        time_of(each.getExpires(), each.getTtlMs(), stamped),
-                                       queue_ttl_of(each)});
+                                       queue_ttl_of(each), span_of(each.getDelayMs()),
+                                       span_of(each.getTtlMs())});
     return found;
   };
   return detail::read_flat<timed_messages>(batch, ec::damaged, "the batch", read);

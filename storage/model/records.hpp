@@ -393,6 +393,7 @@ struct message_times {
   wall_time expires{};    ///< not delivered from here on: a dead letter instead
   /// Set if the message expires in the order of the log. It then belongs to an `expiry_run`.
   milliseconds queue_ttl{};
+  milliseconds delay{}, time_to_live{}; ///< set if the two times were given as durations
   friend bool operator==(const message_times&, const message_times&) = default;
 };
 using timed_messages = std::map<message_offset, message_times>;

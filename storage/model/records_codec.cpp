@@ -285,9 +285,15 @@ void put(format::TimedMessage::Builder out, const timed_item& item) {
   out.setOffset(item.first.value);
   out.setNotBefore(stamp_of(item.second.not_before));
   out.setExpires(stamp_of(item.second.expires));
+  out.setDelayMs(item.second.delay.count());
+  out.setTtlMs(item.second.time_to_live.count());
 }
 timed_item take(format::TimedMessage::Reader in) {
-  return {message_offset{in.getOffset()}, {time_of(in.getNotBefore()), time_of(in.getExpires())}};
+  return {message_offset{in.getOffset()},
+          {.not_before = time_of(in.getNotBefore()),
+           .expires = time_of(in.getExpires()),
+           .delay = milliseconds{in.getDelayMs()},
+           .time_to_live = milliseconds{in.getTtlMs()}}};
 }
 
 // ---- Roots --------------------------------------------------------------------------------------

@@ -135,9 +135,10 @@ inline group_position take(format::GroupPosition::Reader in) {
 inline void put(format::ExpiryRun::Builder out, const expiry_run& r) {
   put(out.initOffsets(), r.offsets);
   out.setExpires(stamp_of(r.expires));
+  out.setTtlMs(r.time_to_live.count());
 }
 inline expiry_run take(format::ExpiryRun::Reader in) {
-  return {take(in.getOffsets()), time_of(in.getExpires())};
+  return {take(in.getOffsets()), time_of(in.getExpires()), milliseconds{in.getTtlMs()}};
 }
 
 inline void put(format::EpochBegin::Builder out, const epoch_begin& e) {

@@ -47,6 +47,12 @@ void figures_recorder::sample() {
   const auto now = scope_.now();
   const auto board = scope_.node->figures->view();
   check_edges();
+  if (const auto jump = clock_.look(now))
+    tell_event(*scope_.self, {"clock-jumped", scope_.node->node, alarm_level::warning,
+                              "the clock of node " + scope_.node->node + " has jumped " +
+                                  (jump->count() > 0 ? "ahead" : "back") + " by " +
+                                  to_string(limit_value{std::chrono::round<std::chrono::seconds>(
+                                      std::chrono::abs(*jump))})});
   reports_.sample(board, now.steady);
   const auto slot = slot_at(now.wall);
   const auto led = reports_.all();

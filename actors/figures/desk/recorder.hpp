@@ -6,6 +6,7 @@
 #include "actors/figures/node_trends.hpp"
 #include "actors/figures/own_summary.hpp"
 #include "actors/figures/series.hpp"
+#include "actors/rules/alarms/clock_watch.hpp"
 
 namespace waybill {
 
@@ -34,6 +35,7 @@ private:
   node_trends trends_;
   node_history history_;
   node_usage usage_;
+  clock_watch clock_;
   microseconds cpu_used_{};
   std::optional<milliseconds> cpu_read_;                            ///< when `cpu_used_` was read
   milliseconds recorded_{};                                         ///< the series, last

@@ -45,6 +45,13 @@ void partition_gauges::leads() {
   warn_all({});
   for (const auto& group : watched_groups())
     rose(group);
+  // The clock may have been set back while the node was down.
+  constexpr std::chrono::minutes ahead_max{1};
+  if (leader_.state().last_stamp() - leader_.time().wall() > ahead_max)
+    tell_event(*scope_.self, {"clock-jumped", scope_.node->node, alarm_level::warning,
+                              "the clock of node " + scope_.node->node + " is behind the log of " +
+                                  leader_.subject() + ", which has reached " +
+                                  iso_time(leader_.state().last_stamp())});
 }
 
 void partition_gauges::appended(const entry&) { requests_.rose(leader_.log().uncommitted()); }

@@ -93,6 +93,12 @@ constexpr std::array kinds{
                "If you still need it, restore it from a backup. To keep more, free disk space or "
                "raise trash.bytes-max.",
                event},
+    alarm_kind{"clock-jumped",
+               "A node's clock has jumped by more than five seconds, or is over a minute behind "
+               "the log of a partition that the node begins to lead.",
+               "Check the clock (`timedatectl`). What a clock that was ahead has expired is among "
+               "the dead letters or in the trash.",
+               event},
     alarm_kind{"clock-skew", "The clocks of two nodes differ by more than two seconds.",
                "Synchronise both with NTP (`timedatectl` shows its state). The leader's clock "
                "decides about delays and expiry."},

@@ -47,6 +47,8 @@ deliveries::deliveries(deliveries&&) noexcept = default;
 deliveries& deliveries::operator=(deliveries&&) noexcept = default;
 
 wall_time deliveries::latest() const { return impl_->latest; }
+void deliveries::advance(wall_time to) { impl_->latest = std::max(impl_->latest, to); }
+arrival_times& deliveries::arrivals() const { return impl_->arrivals; }
 
 // ---- Committed entries --------------------------------------------------------------------------
 
@@ -60,8 +62,8 @@ groups_listener* deliveries::listener(const moment& now, proposal_number own) {
 auto deliveries::impl::add(const group& g) -> member& {
   auto& added =
       groups
-          .emplace(g.name(), member{g, dispatch{state.bounds, state.timed, state.transactions,
-                                                state.compaction.horizon}})
+          .emplace(g.name(), member{g, dispatch{state.bounds, state.timed, arrivals,
+                                                state.transactions, state.compaction.horizon}})
           .first->second;
   if (begun) // a new or dormant group has no attempts to take over
     added.leading.begin(g, gathered, applied_at, spread{0.5});
@@ -79,12 +81,14 @@ void deliveries::impl::removed(const group& g) {
 }
 
 void deliveries::impl::timed_arrived(message_offset offset) {
+  arrivals.note(state.next, applied_at.steady);
   for (auto& [name, each] : groups)
     each.leading.arrived(each.state, offset, applied_at);
   wake_all(); // these find it as they begin
 }
 
 void deliveries::impl::expiries_arrived() {
+  arrivals.note(state.next, applied_at.steady);
   wake_all();
   for (auto& [name, each] : groups)
     each.leading.expire_in_order(each.state, state.expiries, applied_at);
@@ -297,7 +301,7 @@ bool deliveries::may_propose() const { return impl_->seeks_appended == 0; }
 
 std::size_t deliveries::examine(const moment& now, const filter_lookup& look, std::size_t most,
                                 const gap_lookup& gap_end) {
-  impl_->latest = std::max(impl_->latest, now.wall);
+  advance(now.wall);
   const dispatch::examination with{impl_->state.next, impl_->state.addressed, look, gap_end};
   std::size_t examined = 0;
   auto at = impl_->groups.upper_bound(impl_->last_examined);
@@ -324,6 +328,8 @@ std::optional<proposal> deliveries::propose(const moment& told, double random, b
   const auto now = impl_->timely(told);
   if (!may_propose())
     return std::nullopt;
+  if (!impl_->begun)
+    impl_->arrivals.note(impl_->state.next, now.steady);
   for (auto& [name, each] : impl_->groups) {
     if (!impl_->begun) {
       each.leading.inherit(impl_->state.next);

@@ -24,6 +24,7 @@
 
 namespace waybill {
 
+class arrival_times;
 class body_sizes;
 
 /// A dead letter takes its message's size twice on the disk. So on a full disk the message waits
@@ -43,9 +44,13 @@ public:
   /// The listener for the next committed entry. Every entry must be applied with one.
   /// @param own the proposal that the entry's record was, if this leader proposed it; else 0
   [[nodiscard]] groups_listener* listener(const moment& now, proposal_number own = {});
-  /// The latest time that this was told. An entry with an earlier stamp would make delayed messages
-  /// wait longer under the next leader.
+  /// The latest time that this was told. An entry with an earlier stamp would make retries wait
+  /// longer under the next leader.
   [[nodiscard]] wall_time latest() const;
+  /// `latest` is at least that from now on.
+  void advance(wall_time to);
+  /// Has all messages with times. Whoever needs the age of others notes them.
+  [[nodiscard]] arrival_times& arrivals() const;
 
   // ---- Consumers
   /// A second join of the same group sets name and credit.

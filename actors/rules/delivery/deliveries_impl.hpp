@@ -27,7 +27,8 @@ struct deliveries::impl final : groups_listener {
   const groups_state::content& state;
   /// A member never moves. A dormant group has none: see `is_dormant`.
   std::map<std::string, member, std::less<>> groups;
-  const dispatch of_dormant{state.bounds, state.timed, state.transactions,
+  arrival_times arrivals;
+  const dispatch of_dormant{state.bounds, state.timed, arrivals, state.transactions,
                             state.compaction.horizon};
   bool begun = false;
   bool is_closing = false;
@@ -43,11 +44,11 @@ struct deliveries::impl final : groups_listener {
   moment applied_at;
   dispatch::origin applied_from = dispatch::origin::elsewhere;
 
-  /// A wall clock that never falls, like the stamps of the log. Else delayed messages would wait
+  /// A wall clock that never falls, like the stamps of the log. Else retries would wait
   /// longer on a node whose clock is behind the last leader's.
   [[nodiscard]] moment timely(const moment& told) {
     latest = std::max(latest, told.wall);
-    return {told.steady, latest};
+    return {told.steady, latest, latest - told.clock()};
   }
   /// Wakes a dormant group, until the next proposal.
   member* find(std::string_view name);

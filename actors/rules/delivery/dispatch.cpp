@@ -382,10 +382,10 @@ void dispatch::place(const group& g, message_offset offset, const moment& now) {
   const auto found = g.attempts().find(offset);
   if (found == g.attempts().end()) {
     const auto timed = timed_->find(offset);
-    if (timed != timed_->end() && timed->second.not_before > now.wall)
-      delayed_.add(offset, now.steady + (timed->second.not_before - now.wall));
-    else if (timed == timed_->end())
+    if (timed == timed_->end())
       returned_.add(one);
+    else if (const auto wait = arrivals_->until_due(offset, timed->second, now); wait.count() > 0)
+      delayed_.add(offset, now.steady + wait);
     else
       ready_at_first(offset);
     return;

@@ -3,6 +3,7 @@
 // Source: docs/internals/delivery.md.
 #pragma once
 
+#include "actors/rules/delivery/arrival_times.hpp"
 #include "actors/rules/delivery/delivery_types.hpp"
 #include "actors/rules/delivery/gathering.hpp"
 #include "actors/rules/delivery/group.hpp"
@@ -54,8 +55,9 @@ class dispatch {
 public:
   /// `timed`: the partition's messages that came with times. All but `limits` outlive this.
   dispatch(const delivery_limits& limits, const timed_messages& timed,
-           const transaction_table& transactions, const message_offset& horizon)
-      : limits_{limits}, timed_{&timed},
+           const arrival_times& arrivals, const transaction_table& transactions,
+           const message_offset& horizon)
+      : limits_{limits}, timed_{&timed}, arrivals_{&arrivals},
         transactions_{&transactions}, horizon_{&horizon}, keys_{limits.keys_max} {}
 
   /// Takes over from `g`: what an earlier leader had out counts as failed.
@@ -404,6 +406,7 @@ private:
 
   delivery_limits limits_;
   const timed_messages* timed_;
+  const arrival_times* arrivals_;
   const transaction_table* transactions_;
   const message_offset* horizon_; ///< of compaction: earlier offsets may have no message
   bool has_leases_ = true;

@@ -73,10 +73,16 @@ void dispatch::expire_in_order(const group& g, const expiry_runs& runs, const mo
     return;
   offset_set due;
   while (const auto next = runs.from(g.settled().first_outside(expiry_cursor_))) {
-    const offset_range rest{std::max(next->offsets.first, expiry_cursor_), next->offsets.end};
-    if (next->expires > now.wall && g.settled().first_outside(rest.first) < rest.end) {
-      expiry_due_ = now.steady + (next->expires - now.wall);
-      break;
+    offset_range rest{std::max(next->offsets.first, expiry_cursor_), next->offsets.end};
+    if (const auto first = g.settled().first_outside(rest.first);
+        next->expires > now.clock() && first < rest.end) {
+      if (const auto wait = arrivals_->until(first, next->expires, next->time_to_live, now);
+          wait.count() > 0) {
+        expiry_due_ = now.steady + wait;
+        break;
+      }
+      // While the log's time stands still, a run has messages of all ages.
+      rest.end = std::min(rest.end, arrivals_->older_than(next->time_to_live, now.steady));
     }
     for (const auto& open : g.settled().outside(rest))
       due.add(open);

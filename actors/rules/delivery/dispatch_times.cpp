@@ -6,15 +6,33 @@
 #include <utility>
 
 namespace waybill {
+namespace {
+
+message_times find_times(const timed_messages& all, message_offset offset) {
+  const auto found = all.find(offset);
+  return found == all.end() ? message_times{} : found->second;
+}
+
+} // namespace
+
 // ---- time ---------------------------------------------------------------------------------------
 
 void dispatch::tick(const group& g, gathering& out, const moment& now, spread random) {
   end_leases(g, out, now, random);
-  while (const auto offset = expiring_.take_due(now.steady))
-    expire(g, *offset);
+  // The wall clock may have been set back since these waits began.
+  while (const auto offset = expiring_.take_due(now.steady)) {
+    const auto times = find_times(*timed_, *offset);
+    if (times.expires != wall_time{} && arrivals_->until_expiry(*offset, times, now).count() > 0)
+      watch_expiry(*offset, times, now);
+    else
+      expire(g, *offset);
+  }
   while (const auto offset = delayed_.take_due(now.steady)) {
     if (g.attempts().contains(*offset))
       ready_to_start(g, *offset);
+    else if (const auto wait = arrivals_->until_due(*offset, find_times(*timed_, *offset), now);
+             wait.count() > 0)
+      delayed_.add(*offset, now.steady + wait);
     else
       ready_at_first(*offset);
   }
@@ -49,7 +67,7 @@ void dispatch::ready_at_first(message_offset offset) {
 
 void dispatch::watch_expiry(message_offset offset, const message_times& times, const moment& now) {
   if (times.expires != wall_time{})
-    expiring_.add(offset, now.steady + (times.expires - now.wall));
+    expiring_.add(offset, now.steady + arrivals_->until_expiry(offset, times, now));
 }
 
 /// What nobody has is buried now; what is out, when it comes back unacknowledged.

@@ -31,9 +31,12 @@ public:
   /// @pre the offset is above all earlier ones, and `times.queue_ttl` is set
   void add(message_offset offset, const message_times& times) {
     if (!runs_.empty() && continues(runs_.rbegin()->second, offset, times))
-      runs_.rbegin()->second = {{runs_.rbegin()->first, after(offset)}, times.expires};
+      runs_.rbegin()->second = {{runs_.rbegin()->first, after(offset)},
+                                times.expires,
+                                longest(runs_.rbegin()->second, times)};
     else
-      runs_.emplace_hint(runs_.end(), offset, expiry_run{just(offset), times.expires});
+      runs_.emplace_hint(runs_.end(), offset,
+                         expiry_run{just(offset), times.expires, times.queue_ttl});
   }
   /// Removes the runs that touch `within`, and whose offsets satisfy `is_over`.
   template <class Predicate>
@@ -61,6 +64,10 @@ public:
 private:
   using run_map = std::map<message_offset, expiry_run>;
 
+  [[nodiscard]] static milliseconds longest(const expiry_run& last, const message_times& times) {
+    return last.time_to_live == milliseconds{} ? milliseconds{}
+                                               : std::max(last.time_to_live, times.queue_ttl);
+  }
   [[nodiscard]] bool continues(const expiry_run& last, message_offset offset,
                                const message_times& times) const {
     const auto step =

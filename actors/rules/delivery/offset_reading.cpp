@@ -98,13 +98,19 @@ std::uint64_t settled_ahead(const groups_state& state, std::string_view group) {
   return std::min(tally_of(ahead).count, g.counts().acked.count);
 }
 
-std::optional<std::pair<message_offset, wall_time>>
-first_delayed(const groups_state& state, message_offset from, wall_time now) {
+bool is_dormant(const groups_state& state, message_offset timed) {
+  return state.read().dormant.contains(timed) && !state.read().unclaimed.contains(timed);
+}
+
+std::optional<std::pair<message_offset, milliseconds>> first_delayed(const groups_state& state,
+                                                                     message_offset from,
+                                                                     const arrival_times& arrivals,
+                                                                     const moment& now) {
   const auto& all = state.read();
   for (auto at = all.timed.lower_bound(from); at != all.timed.end(); ++at)
-    if (at->second.not_before > now &&
-        (!all.dormant.contains(at->first) || all.unclaimed.contains(at->first)))
-      return std::pair{at->first, at->second.not_before};
+    if (const auto wait = arrivals.until_due(at->first, at->second, now);
+        wait.count() > 0 && !is_dormant(state, at->first))
+      return std::pair{at->first, wait};
   return std::nullopt;
 }
 

@@ -2,6 +2,7 @@
 // Source: docs/internals/delivery.md.
 #pragma once
 
+#include "actors/rules/delivery/arrival_times.hpp"
 #include "actors/rules/delivery/groups_state.hpp"
 
 #include <algorithm>
@@ -37,9 +38,12 @@ namespace waybill {
 /// About how many messages behind its first unsettled one the group has acknowledged. A reader by
 /// offset would get them again. @pre it exists
 [[nodiscard]] std::uint64_t settled_ahead(const groups_state& state, std::string_view group);
-/// The first message from `from` on that is not due and that waits for some group, with its time.
-[[nodiscard]] std::optional<std::pair<message_offset, wall_time>>
-first_delayed(const groups_state& state, message_offset from, wall_time now);
+/// Whether no group waits for a message with times.
+[[nodiscard]] bool is_dormant(const groups_state& state, message_offset timed);
+/// The first message from `from` on that is not due and that waits for some group, with its wait.
+[[nodiscard]] std::optional<std::pair<message_offset, milliseconds>>
+first_delayed(const groups_state& state, message_offset from, const arrival_times& arrivals,
+              const moment& now);
 /// The part of the range that only the trash keeps, for a restore, or that was purged for all.
 [[nodiscard]] std::vector<offset_range> discarded_in(const groups_state& state, offset_range range);
 /// Changes whenever `first_delayed` may have moved back.

@@ -129,16 +129,21 @@ message_offset retention::beyond(milliseconds age, std::uint64_t bytes, wall_tim
 
 retention::outlook retention::look(const retention_settings& settings,
                                    std::optional<message_offset> kept_from, wall_time now,
-                                   message_offset first_unread, message_offset end) {
-  const auto due = std::min({beyond(settings.age, settings.bytes, now), warned_below_, end});
-  outlook seen{beyond(settings.age - settings.age / 5, settings.bytes - settings.bytes / 5, now),
+                                   message_offset first_unread, message_offset end,
+                                   const age_lookup& aged) {
+  const auto exceeding = [&](milliseconds age, std::uint64_t bytes) {
+    return std::max(beyond(age, bytes, now),
+                    aged && age.count() > 0 ? aged(age) : message_offset{});
+  };
+  const auto due = std::min({exceeding(settings.age, settings.bytes), warned_below_, end});
+  outlook seen{exceeding(settings.age - settings.age / 5, settings.bytes - settings.bytes / 5),
                std::nullopt};
   warned_below_ = seen.endangered_below = std::min(seen.endangered_below, end);
   const bool keeps = settings.keep > milliseconds{0};
   retention_record next{std::max(due, dropped_below_), std::nullopt};
   if (keeps) {
     const auto before = kept_from.value_or(message_offset{});
-    next.kept_from = std::max(std::min(before, first_unread), beyond(settings.keep, 0, now));
+    next.kept_from = std::max(std::min(before, first_unread), exceeding(settings.keep, 0));
     next.keeps_unread = !kept_from || next.kept_from < kept_from;
   }
   if (next.dropped_below > dropped_below_ || next.kept_from != kept_from) {

@@ -10,6 +10,7 @@
 #include "storage/model/records.hpp"
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -53,6 +54,8 @@ public:
     return marks_.empty() ? published_ : marks_.front();
   }
 
+  /// The end of the messages that are known to have an age, whatever their stamps say; or empty.
+  using age_lookup = std::function<message_offset(milliseconds)>;
   struct outlook {
     /// Earlier messages go at one of the next looks, or are gone. Groups that have not read them
     /// must be warned now.
@@ -67,7 +70,7 @@ public:
   [[nodiscard]] outlook look(const retention_settings& settings,
                              std::optional<message_offset> kept_from, wall_time now,
                              message_offset first_unread = {UINT64_MAX},
-                             message_offset end = {UINT64_MAX});
+                             message_offset end = {UINT64_MAX}, const age_lookup& aged = {});
 
   /// The end of the messages that were published so long ago, or earlier.
   [[nodiscard]] message_offset older_than(milliseconds age, wall_time now) const {

@@ -1,6 +1,7 @@
 // A leader's beginning, its log, and its end.
 #include "actors/rules/replication/leader.hpp"
 
+#include "actors/rules/delivery/arrival_times.hpp"
 #include "storage/model/assert.hpp"
 
 #include <algorithm>
@@ -108,6 +109,13 @@ void leader::take_replayed(const entries& piece) {
 
 wall_time leader::stamp() const { return std::max(time_.wall(), leases_->latest()); }
 
+message_offset leader::held_for(milliseconds duration) const {
+  if (stamp() == time_.wall())
+    return {};
+  leases_->arrivals().note(state_->next_offset(), time_.steady());
+  return leases_->arrivals().older_than(duration, time_.steady());
+}
+
 log_index leader::append(entry_kind kind, std::uint32_t messages, shared_bytes body, on_commit then,
                          const own_entry& known) {
   const auto e = log_->append(kind, messages, std::move(body), stamp());
@@ -170,7 +178,8 @@ void leader::commit() {
 }
 
 void leader::apply(const entry& e, const waiting& who) {
-  const moment now{time_.steady(), std::max(time_.wall(), e.stamped)}; // the log's time never falls
+  const auto stamped = std::max(time_.wall(), e.stamped); // the log's time never falls
+  const moment now{time_.steady(), stamped, stamped - time_.wall()};
   const result<applied_entry> outcome{
       state_->apply(e, who.known, leases_->listener(now, who.known.proposal))};
   // The letters go first: a client that hears of the entry may ask the store for them.

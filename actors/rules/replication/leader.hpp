@@ -106,6 +106,9 @@ public:
   [[nodiscard]] std::string subject() const;
   /// The stamp that an entry would get now.
   [[nodiscard]] wall_time stamp() const;
+  /// The end of the messages that this leader has had for so long, counted from its first call.
+  /// It answers only while the stamps are ahead of the clock, and so tell no age; otherwise 0.
+  [[nodiscard]] message_offset held_for(milliseconds duration) const;
   /// Index 0: the empty log's. None: the entry is beyond the log, dropped, or unreadable.
   [[nodiscard]] std::optional<log_position> position_at(log_index index) const;
 

@@ -1,6 +1,7 @@
 // One piece at a time: the next is made only when the last has taken effect.
 #include "actors/rules/serving/compaction_handler.hpp"
 
+#include "actors/rules/delivery/arrival_times.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
@@ -61,10 +62,10 @@ compaction_limit compaction_handler::limit() const {
   auto limit = compactable_end(groups);
   if (const auto first = first_of_expired_groups(groups); first && *first < limit.end)
     limit = {*first, "the trash"};
-  const auto now = context_.lead().stamp();
+  const auto& arrivals = context_.leases().arrivals();
   for (auto at = groups.timed().lower_bound(groups.compaction().horizon);
        at != groups.timed().end() && at->first < limit.end; ++at)
-    if (at->second.not_before > now)
+    if (arrivals.until_due(at->first, at->second, context_.time()).count() > 0)
       return {at->first, "a delayed message"};
   return limit;
 }
@@ -120,15 +121,17 @@ void compaction_handler::look() {
 
 void compaction_handler::find_old_enough(milliseconds age) {
   auto& lead = context_.lead();
-  if (lead.stamp() - lead.state().last_stamp() >= age)
+  const auto now = context_.time().wall;
+  if (now - lead.state().last_stamp() >= age)
     return begin(lead.state().next_offset());
   is_waiting_ = true;
-  messages_.find(lead.stamp() - age, lead.time().on_answer([this, asked = settings_](
-                                                               const result<message_offset>& end) {
-    rest(next_at_ - context_.time().steady);
-    if (end && settings_ == asked && is_allowed())
-      begin(*end);
-  }));
+  messages_.find(now - age,
+                 lead.time().on_answer([this, asked = settings_, held = lead.held_for(age)](
+                                           const result<message_offset>& end) {
+                   rest(next_at_ - context_.time().steady);
+                   if (end && settings_ == asked && is_allowed())
+                     begin(std::max(*end, held));
+                 }));
 }
 
 bool compaction_handler::is_due(const compaction_settings& settings, offset_range dirty) const {
@@ -141,10 +144,12 @@ bool compaction_handler::is_due(const compaction_settings& settings, offset_rang
     since = std::max(since, each.last_stamp);
     clean_bytes += each.plain_bytes;
   }
-  const auto age = context_.lead().stamp() - since;
+  const auto has_age = [&](milliseconds age) {
+    return context_.time().wall - since >= age || context_.lead().held_for(age) > dirty.first;
+  };
   const auto bytes = marks.bytes_of({dirty});
-  return age >= settings.lag_max ||
-         ((bytes >= settings.dirty_bytes_min || age >= settings.small_lag_max) &&
+  return has_age(settings.lag_max) ||
+         ((bytes >= settings.dirty_bytes_min || has_age(settings.small_lag_max)) &&
           static_cast<double>(bytes) >=
               settings.dirty_ratio_min * static_cast<double>(bytes + clean_bytes));
 }
@@ -173,10 +178,13 @@ void compaction_handler::begin(message_offset end) {
   const auto free_end = limit().end;
   log_start_ = log_start_of(context_.groups());
   const auto first = std::max({compacted.horizon, log_start_, context_.groups().reopenable_from()});
+  // A pass goes by the stamps, and no tombstone goes early because they are ahead of the clock.
+  const auto ahead = context_.lead().stamp() - context_.time().wall;
   compaction_plan plan{.dirty = {first, std::min(end, free_end)},
                        .dropped_below = state.dropped_below(),
                        .log_end = state.next_offset(),
-                       .tombstone_keep = settings.tombstone_keep};
+                       .tombstone_keep =
+                           std::min(settings.tombstone_keep, milliseconds::max() - ahead) + ahead};
   const bool is_whole = is_due(settings, plan.dirty);
   if (!is_whole)
     plan.dirty.end = first;
@@ -184,7 +192,7 @@ void compaction_handler::begin(message_offset end) {
     return fail(found.error());
   for (const auto& each : pieces_from(compacted.pieces, plan.dropped_below))
     if (is_whole || (each.offsets.end <= free_end && each.tombstones_since != wall_time{} &&
-                     context_.lead().stamp() - each.tombstones_since >= settings.tombstone_keep))
+                     context_.lead().stamp() - each.tombstones_since >= plan.tombstone_keep))
       plan.pieces.push_back(each);
   if (is_whole || !plan.pieces.empty())
     pass_ = host_->begin_pass(std::move(plan));

@@ -18,15 +18,15 @@ message_offset fetch_handler::decided_end() const {
 
 message_offset fetch_handler::high_watermark() {
   auto& lead = context_.lead();
-  const auto now = lead.stamp();
   if (const auto revivals = revivals_of(context_.groups());
       std::exchange(revivals_, revivals) != revivals)
     due_end_ = {};
-  const auto delayed = first_delayed(context_.groups(), due_end_, now);
+  const auto delayed =
+      first_delayed(context_.groups(), due_end_, context_.leases().arrivals(), context_.time());
   due_end_ = delayed ? delayed->first : lead.state().next_offset();
   if (delayed) {
     constexpr milliseconds wait_max{60'000};
-    lead.wake_at(context_.time().steady + std::min(delayed->second - now, wait_max));
+    lead.wake_at(context_.time().steady + std::min(delayed->second, wait_max));
   }
   return std::min(due_end_, decided_end());
 }
@@ -34,7 +34,8 @@ message_offset fetch_handler::high_watermark() {
 message_offset fetch_handler::due_end_from(message_offset from) const {
   if (from <= due_end_)
     return due_end_;
-  const auto delayed = first_delayed(context_.groups(), from, context_.lead().stamp());
+  const auto delayed =
+      first_delayed(context_.groups(), from, context_.leases().arrivals(), context_.time());
   return delayed ? delayed->first : context_.lead().state().next_offset();
 }
 
@@ -59,7 +60,7 @@ fetch_result fetch_handler::bounds_for(const fetch_request& request) {
           .is_out_of_range =
               request.from < state.dropped_below() || request.from > state.next_offset(),
           .next = request.from,
-          .now = context_.lead().stamp(),
+          .now = context_.time().wall,
           .end_with_parts = end_with_parts(due_end)};
 }
 
@@ -169,7 +170,8 @@ result<fetch_result> fetch_handler::with_entries(fetch_result found, const entri
   return found;
 }
 
-/// A delayed message that no group waits for holds nobody up, but it is not due either.
+/// A delayed message that no group waits for holds nobody up, but it is not due either. One that
+/// was due stays so if the clock is set back, or its readers would pass over it.
 void fetch_handler::hide_delayed(fetch_result& found) const {
   const auto& timed = context_.groups().timed();
   if (found.visible.empty() || timed.empty())
@@ -177,7 +179,9 @@ void fetch_handler::hide_delayed(fetch_result& found) const {
   offset_ranges delayed;
   for (auto at = timed.lower_bound(found.visible.front().first);
        at != timed.end() && at->first < found.next; ++at)
-    if (at->second.not_before > found.now)
+    if (context_.leases().arrivals().until_due(at->first, at->second, context_.time()).count() >
+            0 &&
+        (at->first >= due_end_ || is_dormant(context_.groups(), at->first)))
       add_behind(delayed, just(at->first));
   found.visible = without(found.visible, delayed);
 }

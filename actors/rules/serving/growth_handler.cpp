@@ -1,6 +1,7 @@
 // A child only asks, and a parent only answers from its applied state. Silence changes nothing.
 #include "actors/rules/serving/growth_handler.hpp"
 
+#include "actors/rules/delivery/arrival_times.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "storage/model/backoff.hpp"
@@ -225,15 +226,33 @@ std::optional<closed_gate> growth_handler::own_gate(const std::string& group,
   closed_gate closed{group, context_.lead().terms().partition.number};
   if (!groups.has_group(group) || context_.lead().state().last_stamp() < at.grace_until)
     return closed;
-  const auto now = context_.lead().stamp();
+  const auto& arrivals = context_.leases().arrivals();
   for (auto next = groups.first_unsettled(group, {}); next < at.end;
        next = groups.first_unsettled(group, after(next)))
     if (const auto timed = groups.timed().find(next);
-        timed == groups.timed().end() || timed->second.not_before <= now) {
+        timed == groups.timed().end() ||
+        arrivals.until_due(next, timed->second, context_.time()).count() <= 0) {
       closed.message = next;
       return closed;
     }
   return std::nullopt;
+}
+
+/// Only an entry ends the grace period, since the next leader's clock may be behind. The stamps
+/// stand still while they are ahead of the clock, so the monotonic clock decides when.
+void growth_handler::end_grace(const partition_split& at) {
+  auto& lead = context_.lead();
+  if (lead.state().last_stamp() >= at.grace_until)
+    return;
+  const auto now = context_.time().steady;
+  const auto due = now + (at.grace_until - lead.stamp());
+  auto& end = grace_ends_.try_emplace(at.count, due).first->second;
+  end = std::min(end, due);
+  if (now < end || std::exchange(is_ending_grace_, true))
+    return;
+  context_.leases().advance(at.grace_until);
+  context_.append(entry_kind::delivery, delivery_record{},
+                  [this](const result<applied_entry>&) { is_ending_grace_ = false; });
 }
 
 /// The keys may have come through this partition from its own parent, which is asked in turn.
@@ -243,11 +262,7 @@ void growth_handler::answer_gates(const parent_request& request,
   const auto found =
       std::ranges::lower_bound(state().splits, request.counts.back(), {}, &partition_split::count);
   const auto at = found == state().splits.end() ? partition_split{} : *found;
-  // Only an entry ends the grace period, since the next leader's clock may be behind.
-  if (lead.state().last_stamp() < at.grace_until && at.grace_until <= lead.stamp() &&
-      !std::exchange(is_ending_grace_, true))
-    context_.append(entry_kind::delivery, delivery_record{},
-                    [this](const result<applied_entry>&) { is_ending_grace_ = false; });
+  end_grace(at);
   const auto parent = state().parent;
   auto further = parent ? request_to(*parent) : parent_request{};
   parent_response own;

@@ -59,6 +59,7 @@ private:
   void reset_gate(const std::string& group);
   void take_gates(const std::vector<std::string>& asked, std::uint64_t closings,
                   const result<parent_response>& told);
+  void end_grace(const partition_split& at);
   void answer_gates(const parent_request& request, const answer_to<parent_response>& answer);
   [[nodiscard]] std::optional<closed_gate> own_gate(const std::string& group,
                                                     const partition_split& at) const;
@@ -69,6 +70,7 @@ private:
   topic_layout layout_;
   std::map<std::string, gate> gates_; ///< the closed ones
   std::uint64_t closings_ = 0;
+  std::map<std::uint32_t, milliseconds> grace_ends_; ///< by the split's count; monotonic
   milliseconds knows_producers_at_{};
   bool is_asking_ = false, is_ending_grace_ = false, has_unrouted_batch_ = false;
   milliseconds asks_at_{}, pause_{};

@@ -63,11 +63,12 @@ void idle_readers::look(milliseconds lag_max) {
     return;
   is_passing_ = true;
   auto& lead = context_.lead();
-  messages_.find(lead.stamp() - lag_max,
-                 lead.time().on_answer([this, idle](const result<message_offset>& end) {
+  messages_.find(context_.time().wall - lag_max,
+                 lead.time().on_answer([this, idle, held = lead.held_for(lag_max)](
+                                           const result<message_offset>& end) {
                    is_passing_ = false;
                    if (end && !context_.lead().refusal() && !context_.retention().is_in_doubt)
-                     pass(*end, idle);
+                     pass(std::max(*end, held), idle);
                  }));
 }
 

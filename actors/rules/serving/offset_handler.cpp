@@ -45,7 +45,7 @@ void offset_handler::handle(const offset_request& request, const answer_to<offse
                                   answer](const result<void>& done) {
     if (!done)
       return answer(done.error());
-    answer(what == kind::read ? resume_position(context_.groups(), group, context_.lead().stamp())
+    answer(what == kind::read ? resume_position(context_.groups(), group, context_.time().wall)
                               : position_of(context_.groups(), group));
   };
   if (request.what == kind::read && request.is_stable)
@@ -207,8 +207,8 @@ void offset_handler::append_commit(const offset_request& request, const answer_t
   const auto& lead = context_.lead();
   group_record record{group_action::commit, request.group, {}, request.offset};
   if (!is_negative(request.offset))
-    record.purged =
-        acknowledged_by_commit(context_.groups(), request.group, request.offset, lead.stamp());
+    record.purged = acknowledged_by_commit(context_.groups(), request.group, request.offset,
+                                           context_.time().wall);
   auto& pending = commits_appended_[request.group];
   if (auto doubt = fetches_.check_commit(request.group, record.purged,
                                          pending.empty() ? request.offset : *pending.begin());

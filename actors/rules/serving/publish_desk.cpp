@@ -259,7 +259,6 @@ length_verdict publish_desk::admit(const publish_request& request) {
        .may_be_buried = !request.is_prepared && !is_transfer_producer(request.producer)});
 }
 
-/// The messages are judged by the times that they would have in the log.
 result<std::uint32_t> publish_desk::check_times(const publish_request& request) const {
   const auto body = decode_publish_body(request.body.view());
   if (!body)
@@ -267,8 +266,8 @@ result<std::uint32_t> publish_desk::check_times(const publish_request& request) 
   const auto plain = plain_batch(request.body.slice(body->batch));
   if (!plain)
     return plain.error();
-  const auto stamp = context_.lead().stamp();
-  const auto times = times_of(plain->view(), message_offset{}, stamp);
+  const auto now = context_.time().wall;
+  const auto times = times_of(plain->view(), message_offset{}, now);
   if (!times)
     return times.error();
   const bool has_room_for_runs = context_.groups().expiries().size() < expiry_runs::usual_max;
@@ -277,7 +276,7 @@ result<std::uint32_t> publish_desk::check_times(const publish_request& request) 
     counted += each.queue_ttl != milliseconds{0} && has_room_for_runs ? 0 : 1;
     auto why = waybill::objection_to(each);
     if (!why)
-      why = waybill::objection_to(each, retention_.settings(), stamp);
+      why = waybill::objection_to(each, retention_.settings(), now);
     if (why)
       return failure{ec::bad_argument, "message " + std::to_string(place.value + 1) +
                                            " of the batch's " + std::to_string(request.messages) +

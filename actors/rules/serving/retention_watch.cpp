@@ -1,6 +1,7 @@
 // When a leader looks at retention, and what it appends for it.
 #include "actors/rules/serving/retention_watch.hpp"
 
+#include "actors/rules/delivery/arrival_times.hpp"
 #include "actors/rules/delivery/groups_compaction.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/offset_reading.hpp"
@@ -114,7 +115,8 @@ void retention_watch::look_at_retention() {
   const auto reach =
       takes_history ? std::min(first_unread(groups), groups.history_start()) : first_unread(groups);
   auto seen = lead.state().keeper().look(all, groups.kept_from(), now.wall, reach,
-                                         groups.transactions().retention_end());
+                                         groups.transactions().retention_end(),
+                                         [&lead](milliseconds age) { return lead.held_for(age); });
   if (seen.change)
     seen.change->keeps_history = seen.change->keeps_unread && takes_history;
   add_history(seen.change);
@@ -185,7 +187,8 @@ void retention_watch::discard_expired() {
     return;
   offset_ranges expired;
   for (const auto& [offset, times] : groups.timed())
-    if (times.expires != wall_time{} && times.expires <= lead.stamp() &&
+    if (times.expires != wall_time{} &&
+        context_.leases().arrivals().until_expiry(offset, times, context_.time()).count() <= 0 &&
         !groups.transactions().undecided_offsets().contains(offset))
       add_behind(expired, just(offset));
   group_record record{group_action::purge_backlog, {}, {}, {}};

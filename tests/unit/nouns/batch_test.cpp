@@ -374,8 +374,9 @@ TEST_CASE("times stand at their messages' offsets, spans from the entry's stamp 
   const auto at = [](std::int64_t ms) { return wall_time{std::chrono::milliseconds{ms}}; };
   const auto times = times_of(batch, message_offset{100}, at(1'000));
   REQUIRE(times);
-  CHECK(*times == timed_messages{{message_offset{100}, {at(5'000), at(61'000)}},
-                                 {message_offset{102}, {at(1'250), at(9'000)}}});
+  CHECK(*times ==
+        timed_messages{{message_offset{100}, {at(5'000), at(61'000), {}, {}, milliseconds{60'000}}},
+                       {message_offset{102}, {at(1'250), at(9'000), {}, milliseconds{250}}}});
 }
 
 TEST_CASE("a part of a batch has the times of its messages", "[nouns]") {

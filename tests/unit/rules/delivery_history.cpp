@@ -283,6 +283,18 @@ void history::give_back(outside& from, std::uint64_t o) {
     from.expired.insert(o);
 }
 
+/// Waits that end while the clock, having been set back, has not reached their time.
+bool history::prolong(std::map<std::uint64_t, milliseconds>& waits,
+                      const std::function<wall_time(std::uint64_t)>& time_of) const {
+  bool any = false;
+  for (auto& [o, due] : waits)
+    if (due <= now_.steady && time_of(o) > now_.wall) {
+      due = now_.steady + (time_of(o) - now_.wall);
+      any = true;
+    }
+  return any;
+}
+
 void history::pass(milliseconds time) {
   now_.steady += time;
   now_.wall += time;
@@ -302,7 +314,13 @@ void history::pass(milliseconds time) {
                           return true;
                         }) > 0 ||
           any;
+    any = prolong(from.expiring, [&](std::uint64_t o) { return ref_.times.at(o).expires; }) || any;
     any = expire(from) || any;
+    const auto own_time = [this, group = name](std::uint64_t o) {
+      const auto& g = ref_.groups.at(group);
+      return g.attempts.contains(o) ? wall_time{} : not_before(g, o);
+    };
+    any = (prolong(from.waits, own_time) && !from.is_loose) || any;
     const auto waited =
         std::erase_if(from.waits, [&](const auto& each) { return each.second <= now_.steady; });
     any = (waited > 0 && !from.is_loose) || any;

@@ -131,6 +131,8 @@ private:
 
   void step();
   wall_time some_hour();
+  bool prolong(std::map<std::uint64_t, milliseconds>& waits,
+               const std::function<wall_time(std::uint64_t)>& time_of) const;
   group_record some_purge(const std::string& group);
   void groups_step();
   void retention_step();

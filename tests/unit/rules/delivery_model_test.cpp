@@ -15,8 +15,10 @@ void history::place(outside& from, const reference_group& g, std::uint64_t o) {
     ++seen_.overdue;
     return;
   }
-  if (const auto time = not_before(g, o); time > latest_) {
-    from.waits[o] = now_.steady + (time - latest_);
+  // A retry goes by the log's time, and a message's own time by the clock.
+  if (const auto wait = not_before(g, o) - (g.attempts.contains(o) ? latest_ : now_.wall);
+      wait > 0ms) {
+    from.waits[o] = now_.steady + wait;
     seen_.waited += g.attempts.contains(o) ? 0 : 1;
   }
 }
@@ -41,7 +43,7 @@ void history::watch(outside& from, const reference_group& g, std::uint64_t o) {
   if (!g.open(o))
     return;
   if (const auto expires = ref_.times.at(o).expires; expires != wall_time{})
-    from.expiring[o] = now_.steady + (expires - latest_);
+    from.expiring[o] = now_.steady + (expires - now_.wall);
   if (!g.attempts.contains(o))
     place(from, g, o);
 }

@@ -1,4 +1,5 @@
 // Messages that came with a time before which, or from which on, they are not delivered.
+#include "actors/rules/delivery/arrival_times.hpp"
 #include "delivery_bench.hpp"
 
 namespace waybill::bench {
@@ -238,6 +239,63 @@ TEST_CASE("times are forgotten with the last group that may get the message", "[
   CHECK(d.rules.timed_count() == 1);
   d.remove("g");
   CHECK(d.rules.timed_count() == 0);
+}
+
+TEST_CASE("a clock that was ahead and is corrected makes nothing early", "[delivery][times]") {
+  depot d;
+  d.create("g");
+  d.commit();
+  const auto then = in(d, 3h);
+  d.now.wall += 2h;
+  d.publish_timed({.not_before = then});
+  d.publish_timed({.expires = then});
+  d.now.wall -= 2h;
+  d.pass(2h);
+  d.commit();
+  CHECK(d.view().delayed == 1);
+  CHECK(d.view().ready == 1);
+  d.pass(1h);
+  d.commit();
+  CHECK(d.view().delayed == 0);
+  CHECK(d.view().dead_held == 1);
+}
+
+TEST_CASE("durations end while the stamps are ahead of the clock", "[delivery][times]") {
+  depot d;
+  d.create("g");
+  d.commit();
+  const auto stamp = in(d, 2h);
+  const message_times queued{.expires = stamp + 10s, .queue_ttl = 10s, .time_to_live = 10s};
+  d.publish_timed({.not_before = stamp + 10s, .delay = 10s});
+  d.publish_timed(queued);
+  if (GENERATE(false, true)) {
+    d.change_leader();
+    d.commit();
+  }
+  d.pass(5s);
+  d.publish_timed(queued);
+  for (std::uint64_t expired = 0; expired < 2; ++expired) {
+    d.pass(4'999ms);
+    d.commit();
+    CHECK(d.view().dead_held == expired);
+    CHECK(d.view().delayed == 1 - expired);
+    d.pass(1ms);
+    d.commit();
+    CHECK(d.view().dead_held == expired + 1);
+  }
+}
+
+TEST_CASE("few samples tell an age that is never too high", "[delivery][times]") {
+  constexpr std::uint64_t count = 100'000;
+  arrival_times arrivals;
+  for (std::uint64_t i = 0; i < count; ++i)
+    arrivals.note(at(i + 1), milliseconds{i});
+  for (std::uint64_t i = 0; i < count; i += 97) {
+    const milliseconds age{count - i}, told = arrivals.age_of(at(i), milliseconds{count});
+    REQUIRE(told <= age);
+    REQUIRE(told >= age - age / 8);
+    REQUIRE(arrivals.older_than(age, milliseconds{count}) <= at(i + 1));
+  }
 }
 
 } // namespace waybill::bench

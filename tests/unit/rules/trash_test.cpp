@@ -78,10 +78,10 @@ TEST_CASE("a settled delayed message neither counts nor holds up a reader, until
   p.change(group_action::purge, "g", 100, discard_cause::purge);
   p.reload();
   CHECK(p.groups.timed_count() == 0);
-  CHECK_FALSE(first_delayed(p.groups, {}, noon));
+  CHECK_FALSE(first_delayed(p.groups, {}, {}, {.wall = noon}));
   p.change(group_action::restore, "g");
   CHECK(p.groups.timed_count() == 1);
-  CHECK(first_delayed(p.groups, {}, noon) == std::pair{at(7), noon + 1h});
+  CHECK(first_delayed(p.groups, {}, {}, {.wall = noon}) == std::pair{at(7), milliseconds{1h}});
 }
 
 TEST_CASE("a filter's item stays small, and bridges only what is still in the log", "[trash]") {
