@@ -87,6 +87,7 @@ void take_session(supervisor& all, coordinator_session now) {
   all.topics.read_unread();
   all.topics.for_each_copy(
       [at = all.scope.now()](own_copy& each) { each.keeper().session_begun(at); });
+  all.desk.replicate_nodes_topics();
 }
 
 void lose_actor(supervisor& all, const caf::down_msg& down) {
@@ -266,6 +267,7 @@ auto messages_of_own_node(supervisor& all) {
       // The metadata replica.
       [&all](atom::changed, text prefix, versioned_list& records) {
         take_records(all, prefix, std::move(records));
+        all.desk.replicate_nodes_topics();
       },
       [&all](atom::session, coordinator_session now) { take_session(all, now); },
       // Sessions.

@@ -37,6 +37,8 @@ public:
   /// Nodes that have a session with the coordinator, this one included.
   [[nodiscard]] const std::map<std::string, node_record>& listed() const { return listed_; }
   [[nodiscard]] membership state_of(const std::string& node) const { return states_.of(node); }
+  /// Whether some node is being drained, or was removed.
+  [[nodiscard]] bool has_leaving() const { return !states_.leaving().empty(); }
   /// The listed nodes that may get new replicas, without their load.
   [[nodiscard]] std::vector<roomy_node> placeable() const;
   /// Empty: the node does not answer.

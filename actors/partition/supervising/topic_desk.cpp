@@ -21,6 +21,11 @@ topic_id draw_topic_id() {
   return topic_id{(std::uint64_t{source()} << 32) | source()};
 }
 
+/// Nobody chooses the replicas of these.
+constexpr std::array nodes_topics{transactions_topic, access_topic};
+
+bool is_nodes_topic(std::string_view name) { return std::ranges::count(nodes_topics, name) > 0; }
+
 /// The members of a request, by the keys of the table.
 settings_change settings_change_of(const topic_update& update) {
   settings_change change{.from = update.from};
@@ -189,6 +194,16 @@ bool topic_desk::is_whole_cluster() const {
   return all_.scope.node->cluster.is_single_node && all_.peers.list().size() == 1;
 }
 
+/// A cluster that is starting waits for its nodes. One that has lost a node for good, or began with
+/// one, does with those that it has: `under-replicated` tells so, and a rebalance adds the rest.
+std::uint32_t topic_desk::replicas_to_place(std::uint32_t wanted) const {
+  const auto live = all_.peers.placeable().size();
+  if (!all_.scope.is_clustered() || live >= wanted ||
+      (!all_.peers.has_leaving() && !all_.scope.node->cluster.is_single_node))
+    return wanted;
+  return static_cast<std::uint32_t>(std::min<std::size_t>(wanted, live + awaited_nodes().size()));
+}
+
 /// Nodes that are away now, and are to have replicas. While no node has any, these are all nodes
 /// that this process has seen.
 std::vector<std::string> topic_desk::awaited_nodes() const {
@@ -212,11 +227,16 @@ void topic_desk::create(const std::string& name, topic_wish wish, answer_to<void
   if (name == transactions_topic && wish.replicas == 0 && is_clustered &&
       all_.peers.placeable().size() + awaited_nodes().size() == 2)
     wish.replicas = 2;
-  if (wish.replicas == 0)
+  const bool is_chosen = wish.replicas != 0;
+  if (!is_chosen)
     wish.replicas = is_clustered && !is_whole_cluster() ? replicas_default : 1;
   if (wish.min_in_sync == 0)
     wish.min_in_sync = std::min(wish.replicas, min_in_sync_default);
-  if (const auto why = check_create(name, wish))
+  auto placed = wish;
+  if (!is_chosen)
+    placed.replicas =
+        std::max(replicas_to_place(wish.replicas), std::min(wish.min_in_sync, wish.replicas));
+  if (const auto why = check_create(name, placed))
     return answer(*why);
   topic_record record{.id = draw_topic_id(),
                       .partitions = wish.partitions,
@@ -252,7 +272,7 @@ void topic_desk::write_partitions(const topic_record& record, std::uint32_t from
   auto places = spread_replicas(std::move(roomy), record.partitions - from, live);
   // Nodes that are away fill their replicas when they are back. Finding them is slow.
   auto awaited = live < record.replicas ? awaited_nodes() : std::vector<std::string>{};
-  awaited.resize(record.replicas - live);
+  awaited.resize(std::min(awaited.size(), record.replicas - live));
   const auto one_written = after_all(places.size(), std::move(then));
   for (std::uint32_t number = 0; number < places.size(); ++number) {
     partition_record first;
@@ -385,6 +405,30 @@ void topic_desk::set(const std::string& name, const topic_update& change, answer
         else
           answer(written);
       });
+}
+
+std::uint32_t topic_desk::replicas_of_nodes_topics() const {
+  return std::min(replicas_default, static_cast<std::uint32_t>(all_.peers.placeable().size()));
+}
+
+/// The first node does it for all.
+void topic_desk::replicate_nodes_topics() {
+  if (!all_.scope.is_clustered() || all_.scope.is_stopping() || all_.topics.is_in_doubt())
+    return;
+  for (const auto each : nodes_topics) {
+    const std::string name{each};
+    const auto* const t = all_.topics.find(name);
+    if (t == nullptr || t->partitions.empty() || t->record.replicas >= replicas_default)
+      continue;
+    const auto wanted = replicas_of_nodes_topics();
+    if (replicas_of(*t) < wanted && all_.peers.placeable().front().name == all_.scope.node->node &&
+        replicating_.insert(name).second)
+      set(name, {.replicas = wanted}, [this, name](const result<void>& done) {
+        replicating_.erase(name);
+        if (done) // another node may have come meanwhile
+          replicate_nodes_topics();
+      });
+  }
 }
 
 // ---- Deleting -----------------------------------------------------------------------------------

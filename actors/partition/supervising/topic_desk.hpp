@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,9 @@ public:
   // ---- Events
   void partition_begun(known_topic_state& t);
   void answer_openers();
+  /// Gives the topics that the nodes have created for themselves more replicas as the cluster
+  /// grows.
+  void replicate_nodes_topics();
   void renamed(const std::string& former);
   void forgotten(topic_id id, const std::string& name);
 
@@ -56,6 +60,8 @@ private:
   [[nodiscard]] result<void> change_settings(const std::string& name, topic_record& record,
                                              const topic_update& change) const;
   [[nodiscard]] bool is_whole_cluster() const;
+  [[nodiscard]] std::uint32_t replicas_to_place(std::uint32_t wanted) const;
+  [[nodiscard]] std::uint32_t replicas_of_nodes_topics() const;
   [[nodiscard]] std::vector<std::string> awaited_nodes() const;
   [[nodiscard]] std::optional<failure> check_partitions(std::uint32_t partitions,
                                                         const topic_record& before) const;
@@ -76,6 +82,7 @@ private:
   std::map<topic_id, std::uint32_t> begun_;
   std::map<std::string, answer_to<void>> creators_;              ///< by the topic's name
   std::map<std::string, std::vector<answer_to<void>>> removers_; ///< likewise
+  std::set<std::string> replicating_; ///< topics whose replicas this node is raising
 };
 
 } // namespace waybill

@@ -20,9 +20,10 @@ std::optional<failure> topic_desk::check_growth(const known_topic_state& t,
     return failure{ec::overloaded, "the topic is being changed; try again"};
   if (auto why = check_partitions(request.counts.back(), t.record))
     return why;
-  return check_replicas({.replicas = replicas_of(t),
-                         .min_in_sync = t.record.min_in_sync,
-                         .allow_single_replica = true});
+  return check_replicas(
+      {.replicas = std::max(replicas_to_place(replicas_of(t)), t.record.min_in_sync),
+       .min_in_sync = t.record.min_in_sync,
+       .allow_single_replica = true});
 }
 
 /// The records of release 0.1.0 do not say how many were asked for.
@@ -64,7 +65,7 @@ void topic_desk::grow(const topic_growth& request, const answer_to<void>& answer
   auto grown = t->record;
   grown.partitions = request.counts.back();
   grown.replicas = replicas_of(*t);
-  if (all_.peers.placeable().size() + awaited_nodes().size() < grown.replicas ||
+  if (all_.peers.placeable().size() + awaited_nodes().size() < replicas_to_place(grown.replicas) ||
       all_.peers.placeable().empty())
     return answer(
         failure{ec::overloaded, "too few nodes are there for the new partitions; try again"});
