@@ -123,7 +123,7 @@ add_library(waybill_actors STATIC
   partition/supervising/own_copy_alarms.cpp
   partition/supervising/peer_table.cpp partition/supervising/supervisor_scope.cpp
   partition/supervising/topic_desk.cpp partition/supervising/stored_topics.cpp
-  partition/supervising/topic_table.cpp
+  partition/supervising/topic_table.cpp partition/supervising/topic_queues.cpp
   partition/supervising/topic_renames.cpp partition/supervising/topic_trash.cpp partition/supervising/space_manager.cpp
   figures/cluster_picture.cpp figures/desk/gatherer.cpp figures/desk/letter_walks.cpp figures/desk/recorder.cpp
   figures/figures_desk.cpp figures/desk/memory_watch.cpp

@@ -6,6 +6,7 @@
 #include "actors/grown_topics.hpp"
 #include "actors/link_outages.hpp"
 #include "actors/messages.hpp"
+#include "actors/name_set.hpp"
 #include "actors/partition_bell.hpp"
 #include "actors/rules/cluster_version.hpp"
 #include "config/limits.hpp"
@@ -88,6 +89,10 @@ struct node_context {
   plain_batches plain{8u << 20}; ///< the batches that delivery pumps have taken apart
   extension_board extensions;    ///< filled before the actors start
   partition_bell bell;
+  /// Names that mean another topic to Kafka's clients; kept by the partition supervisor.
+  name_set taken_from_kafka;
+  /// The topics of queues with a dead-letter exchange; kept by the AMQP gateway.
+  name_set forwarding_queues;
   const std::shared_ptr<peer_board> peers = make_peer_board();
   const std::shared_ptr<backlog_board> backlogs = make_backlog_board();
   const std::shared_ptr<partition_loads> loads = make_partition_loads();

@@ -194,7 +194,7 @@ task<result<void>> queue_desk::apply_policy(queue_ptr queue) {
 /// its messages. Any other one is not: deleting the queue would take the messages of its groups.
 /// A person's topic with just the group `queue` is taken over too. Neither goes to a queue whose
 /// arguments or policy would discard its messages.
-/// @errors `unknown_topic`, `topic_exists`
+/// @errors `unknown_topic`, `topic_exists`; `rejected`: the queue needs its second topic
 task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   const auto& topic = wish.topic;
   const model::inspect_topic_request request{topic};
@@ -210,6 +210,10 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
   if (!wish.terms.is_stream && found.partitions.size() == 1 && first.groups.size() == 1 &&
       first.groups.front().group == queue_group && !discards_backlog(wish, first.groups.front()))
     co_return found.id;
+  if (const auto second = second_topic_of(wish.vhost, wish.name);
+      wish.needs_sharing && topic != second && is_valid_name(second) &&
+      std::ranges::count(first.groups, queue_group, &group_view::group) == 0)
+    co_return failure{ec::rejected, "the topic " + topic + " is not a queue"};
   co_return failure{ec::topic_exists,
                     "the topic " + topic + " exists and is not a queue: consume '" + topic +
                         "/GROUP' and publish through the exchange " + std::string{topics_exchange} +
@@ -219,6 +223,7 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
 task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker) {
   wish.id = catalog::draw_id();
   wish.topic = topic_of(wish.vhost, wish.name);
+  wish.needs_sharing = bridge_.node().has_version(cluster_version_0_4);
   if (wish.in_memory && !node_tag_in(wish.name).empty())
     co_return co_await create_generated(wish);
   for (const auto until = bridge_.deadline();;) {
@@ -240,6 +245,10 @@ task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker)
       co_await records_.catch_up(); // another client may be making this very queue
     if (records_.view().find_queue(wish.vhost, wish.name))
       continue;
+    if (is_refused_with(there, ec::rejected)) {
+      wish.topic = second_topic_of(wish.vhost, wish.name);
+      continue;
+    }
     if (!there && retry_can_help(there.error().code)) {
       co_await bridge_.sleep(topic_awaited);
       continue;

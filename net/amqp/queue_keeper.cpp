@@ -1,9 +1,13 @@
 // When each queue is looked at, and what a look does.
 #include "net/amqp/queue_keeper.hpp"
 
+#include "actors/admin/protocol_requests.hpp"
 #include "actors/admin/topic_requests.hpp"
+#include "actors/name_set.hpp"
 #include "actors/partition_bell.hpp"
 #include "storage/model/backoff.hpp"
+#include "storage/model/namesakes.hpp"
+#include "storage/model/topic_settings.hpp"
 
 #include <algorithm>
 
@@ -58,7 +62,10 @@ void queue_keeper::changed(const queue_ptr& queue) {
     begin_after(queue->topic, of, {});
 }
 
-void queue_keeper::orphaned(const std::string& topic) { look_at(topic, bridge_.on().now()); }
+void queue_keeper::orphaned(const std::string& topic) {
+  for (const auto& each : {topic, topic + std::string{second_queue_suffix}})
+    look_at(each, bridge_.on().now());
+}
 
 void queue_keeper::rung(const std::string& topic, message_offset from) {
   const auto queue = records_.view().queue_of_topic(topic);
@@ -83,6 +90,10 @@ void queue_keeper::begin_after(const std::string& topic, charge& of, millisecond
 
 void queue_keeper::tick() {
   const auto now = bridge_.on().now();
+  if (bridge_.node().has_version(cluster_version_0_4) && !std::exchange(knows_sharing_, true))
+    for (const auto& [name, each] : records_.view().queues())
+      if (!each->needs_sharing)
+        look_at(each->topic, now);
   std::erase_if(charges_, [](const auto& each) {
     return !each.second.due && !each.second.looking.is_running();
   });
@@ -145,6 +156,34 @@ task<std::optional<milliseconds>> queue_keeper::look(queue_ptr queue, charge& of
   co_return again;
 }
 
+/// Before cluster version 12 every queue was shared. One that Kafka's groups read stays so.
+task<result<void>> queue_keeper::decide_sharing(queue_ptr queue) {
+  const failure later{ec::timed_out, "the queue is being changed"};
+  const model::inspect_topic_request inspection{queue->topic};
+  const auto found = co_await bridge_.ask(inspection);
+  if (!found || found->partitions.front().state != "leading" || !records_.is_confirmed())
+    co_return later;
+  const auto is_kafkas = [](const group_view& each) {
+    return each.policy.kind == group_kind::offsets;
+  };
+  const setting_texts shared{{topic_keys::shared, "true"}};
+  const model::alter_topic_request sharing{queue->topic, {shared}};
+  result<model::none> set = model::none{};
+  if (!found->kafka.configs.contains(topic_keys::shared) &&
+      std::ranges::any_of(found->partitions.front().groups, is_kafkas))
+    set = co_await bridge_.persist(sharing);
+  const auto now = records_.view().queue_of_topic(queue->topic);
+  if (!set || !now || now->id != queue->id || now->stage != queue_stage::ready)
+    co_return later;
+  auto next = *now;
+  next.needs_sharing = true;
+  const auto written =
+      co_await records_.write(queue_key(next.vhost, next.name), to_text(next), write_wait::view);
+  if (!written || !*written)
+    co_return later;
+  co_return result<void>{};
+}
+
 task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, charge& of) {
   const model::resolve_topic_request request{queue->topic};
   const auto topic = co_await bridge_.ask(request);
@@ -155,7 +194,13 @@ task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, 
     co_return again_soon; // the bell rings before the supervisor knows the leader
   if (!place.is_led_here)
     co_return std::nullopt;
-  const auto applied = co_await queues_.apply_policy(queue);
+  if (auto& forwarding = bridge_.node().forwarding_queues(); queue->terms.dead_letter_exchange)
+    forwarding.insert(queue->topic);
+  else
+    forwarding.erase(queue->topic);
+  auto applied = co_await queues_.apply_policy(queue);
+  if (applied && !queue->needs_sharing && knows_sharing_)
+    applied = co_await decide_sharing(queue);
   const auto for_policy = applied ? std::nullopt : std::optional{again_soon};
   if (queue->terms.is_stream)
     co_return for_policy;

@@ -39,6 +39,7 @@ private:
   void begin(const std::string& topic, charge& of);
   void begin_after(const std::string& topic, charge& of, milliseconds wait);
   [[nodiscard]] task<> look_while_due(std::string topic, charge& of);
+  [[nodiscard]] task<result<void>> decide_sharing(queue_ptr queue);
   /// Each answers the time until the next look; none: no look is needed.
   [[nodiscard]] task<std::optional<milliseconds>> look(queue_ptr queue, charge& of);
   [[nodiscard]] task<std::optional<milliseconds>> look_in_memory(queue_ptr queue);
@@ -51,6 +52,7 @@ private:
   queue_desk& queues_;
   letter_forwarder& letters_;
   std::map<std::string, charge> charges_; ///< by the topic of their queue
+  bool knows_sharing_ = false;            ///< the cluster's version does
 };
 
 } // namespace waybill::amqp

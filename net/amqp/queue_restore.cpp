@@ -58,10 +58,11 @@ sentences choose_bindings(saved_queue& saved, const topology& view,
 
 /// The queue comes back without its connection, and as if it had had no consumer yet.
 queue_record returning(queue_record queue, const model::undelete_topic_request& request) {
-  if (!request.to.empty())
+  if (!request.to.empty()) {
     queue.name = request.to;
+    queue.topic = topic_of(queue.vhost, queue.name);
+  }
   queue.id = catalog::draw_id();
-  queue.topic = topic_of(queue.vhost, queue.name);
   queue.topic_number = request.id;
   queue.stage = queue_stage::ready;
   queue.owner.reset();

@@ -4,6 +4,7 @@
 #include "actors/context.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "actors/limit_gauge.hpp"
+#include "storage/model/namesakes.hpp"
 
 namespace waybill::frontend {
 
@@ -36,6 +37,15 @@ const std::string& node_services::data_dir() const { return context_->label.data
 const store& node_services::data() const { return *context_->data; }
 peer_board& node_services::peers() const { return *context_->peers; }
 partition_bell& node_services::bell() const { return context_->bell; }
+name_set& node_services::forwarding_queues() const { return context_->forwarding_queues; }
+
+std::string node_services::topic_for_kafka(std::string_view name) const {
+  std::string topic{name};
+  if (name.ends_with(second_kafka_suffix) || context_->taken_from_kafka.contains(name))
+    topic += second_kafka_suffix;
+  return topic;
+}
+
 std::atomic<std::uint64_t>& node_services::open_connections() const {
   return context_->figures->connections;
 }

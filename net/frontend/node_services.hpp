@@ -21,6 +21,7 @@ class connection_registry;
 class edge_counters;
 struct kafka_metrics;
 struct node_context;
+class name_set;
 class partition_bell;
 class peer_board;
 class store;
@@ -92,6 +93,9 @@ public:
   [[nodiscard]] const store& data() const;
   [[nodiscard]] peer_board& peers() const;
   [[nodiscard]] partition_bell& bell() const;
+  [[nodiscard]] name_set& forwarding_queues() const;
+  /// The topic that a name means to Kafka's clients: see storage/model/namesakes.hpp.
+  [[nodiscard]] std::string topic_for_kafka(std::string_view name) const;
 
   // ---- As in `figures_board`
   [[nodiscard]] std::atomic<std::uint64_t>& open_connections() const;

@@ -75,11 +75,12 @@ frontend::task<> resolve_topic_ids(exchange& call, admin_message& message) {
   if (std::ranges::none_of(message.resources, &resource::has_only_id))
     co_return;
   call_batch calls{call.client};
-  calls.add(model::resolve_topics_request{}, [&message](const result<resolved_list>& answer) {
+  calls.add(model::resolve_topics_request{}, [&](const result<resolved_list>& answer) {
     names_by_id names;
     if (answer)
       for (const auto& each : *answer)
-        names[each->id] = each->name;
+        if (is_visible(call.client.node(), each->name))
+          names[each->id] = each->name;
     for (auto& each : message.resources) {
       if (!each.has_only_id())
         continue;
@@ -178,11 +179,13 @@ model::create_topic_with_request plan_topic(const exchange& call, resource& topi
         traits_of(call,
                   {.name = topic.name, .id = {}, .retention = {}, .min_in_sync = min_in_sync}),
         bounds);
+  // A cluster that has lost a node for good gives its default as far as it can.
+  const auto replicas = static_cast<std::uint32_t>(topic.replica_count);
   return {{topic.name,
            static_cast<std::uint32_t>(topic.partition_count),
            {},
-           {static_cast<std::uint32_t>(topic.replica_count), min_in_sync}},
-          {.partitioner = key_partitioner::murmur2, .configs = std::move(plan.change.texts)}};
+           {replicas == least.replicas && replicas > 1 ? 0 : replicas, min_in_sync}},
+          {.configs = std::move(plan.change.texts)}};
 }
 
 void log_invalid_names(const exchange& call, const admin_message& message) {
@@ -303,6 +306,8 @@ frontend::task<> handle_metadata(exchange& call) {
                   call.unanswerable = answer.error().detail; // no topics would mean all are deleted
               });
     co_await calls.run();
+    std::erase_if(views,
+                  [&](const auto& each) { return !is_visible(call.client.node(), each->name); });
     for (const auto& each : views)
       message.resources.push_back({.name = each->name, .id = uuid_of(each->id)});
   } else {

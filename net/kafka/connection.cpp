@@ -242,7 +242,7 @@ void connection::dispatch() {
 }
 
 void connection::produce(slot& request, const shared_bytes& body) {
-  reader in{body.view(), request.header.format};
+  reader in{body.view(), request.header.format, topics_of(on().node())};
   auto message = read_produce(in);
   if (!in.good())
     return reject(request, "is malformed");

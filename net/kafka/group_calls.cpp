@@ -2,6 +2,7 @@
 #include "net/kafka/group_calls.hpp"
 
 #include "net/kafka/rules/errors.hpp"
+#include "net/kafka/topic_names.hpp"
 #include "net/model/calls.hpp"
 #include "storage/amqp/names.hpp"
 
@@ -92,6 +93,8 @@ static frontend::task<group_survey> survey_groups(frontend::loop& on) {
   if (!survey.has_answer)
     co_return survey;
   for (const auto& topic : *listed) {
+    if (!is_visible(on.node(), topic.name))
+      continue;
     survey.partitions[topic.name] = topic.partitions.size();
     for (const auto& partition : topic.partitions)
       for (const auto& view : partition.groups) {
@@ -146,8 +149,8 @@ frontend::task<std::optional<partition_names>> find_leaderless(frontend::loop& o
   partition_names found;
   for (const auto& topic : *listed)
     for (std::size_t i = 0; i < topic->partitions.size(); ++i)
-      if (!topic->partitions[i].has_leader)
-        found.emplace(topic->name, static_cast<std::int32_t>(i));
+      if (!topic->partitions[i].has_leader && is_visible(on.node(), topic->name))
+        found.emplace(kafka_name_of(topic->name), static_cast<std::int32_t>(i));
   co_return found;
 }
 

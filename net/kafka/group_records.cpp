@@ -22,15 +22,15 @@ group_members members_to_show(const group_state& state, std::size_t listed_max) 
     if (shown.counts.empty() || shown.listed.size() >= listed_max)
       break;
     const auto assigned = assigned_partitions(member.assignment);
-    for (const auto& topic : member.topics())
-      if (state.topics.contains(topic) && shown.listed.size() < listed_max)
+    for (const auto& name : member.topics())
+      if (const auto topic = state.topic_called(name); topic && shown.listed.size() < listed_max)
         shown.listed.push_back(
-            {.topic = topic,
+            {.topic = *topic,
              .group = group_name_of(state.id),
              .name = group_name_of(id),
              .subscriptions = 1,
              .connection = {"kafka", member.user, {}, member.address, member.client_id},
-             .partitions = partitions_in(assigned, topic),
+             .partitions = partitions_in(assigned, name),
              .member_id = id.substr(0, member_id_bytes_shown)});
   }
   return shown;

@@ -2,6 +2,7 @@
 #include "net/kafka/group_service.hpp"
 
 #include "net/kafka/group_handler.hpp"
+#include "net/kafka/topic_names.hpp"
 #include "net/kafka/transaction_calls.hpp"
 
 namespace waybill::kafka {
@@ -17,7 +18,7 @@ group_service::~group_service() = default;
 
 frontend::task<response> group_service::handle(request asked) {
   const auto key = static_cast<api>(asked.api_key);
-  reader in{asked.body.view(), asked.format};
+  reader in{asked.body.view(), asked.format, topics_of(asked.client->node())};
   group_handler handler{*impl_, asked, read_group_request(key, in)};
   if (!in.good())
     co_return std::nullopt;
@@ -149,8 +150,10 @@ frontend::task<> group_handler::join_or_sync(api key) {
   // Already at the join, because clients report only that request's errors to the application.
   if (code == error::none && call.response.protocol_type == consumer_protocol) {
     member.joining.assignment = call.response.assignment;
-    for (const auto& topic : member.joining.topics())
-      if (client_.may(need{need::kind::consume, topic, group_name_of(call.group)}))
+    for (const auto& name : member.joining.topics())
+      if (const auto topic = client_.node().topic_for_kafka(name);
+          is_valid_name(topic) &&
+          client_.may(need{need::kind::consume, topic, group_name_of(call.group)}))
         call.topics.insert(topic);
     call.what = group_call::kind::attach;
     code = co_await host_.run(client_.on(), call);

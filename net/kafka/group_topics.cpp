@@ -1,6 +1,8 @@
 // Creates a group in the partitions of its topics, leaves it dormant there, and removes it.
 #include "net/kafka/group_host.hpp"
 
+#include "net/kafka/topic_names.hpp"
+
 namespace waybill::kafka {
 
 namespace {
@@ -129,7 +131,9 @@ void group_host::tend(const group_ptr& group) {
     if (!in_use)
       in_use = group->rules->topics_in_use();
     using kind = offset_request::kind;
-    home_.spawn(update_topic(group, name, in_use->contains(name) ? kind::attach : kind::detach));
+    const bool is_used =
+        is_visible(node_, name) && in_use->contains(std::string{kafka_name_of(name)});
+    home_.spawn(update_topic(group, name, is_used ? kind::attach : kind::detach));
   }
 }
 

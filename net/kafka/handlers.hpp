@@ -5,6 +5,7 @@
 #include "net/kafka/broker_registry.hpp"
 #include "net/kafka/group_service.hpp"
 #include "net/kafka/rules/log_messages.hpp"
+#include "net/kafka/topic_names.hpp"
 
 namespace waybill::kafka {
 
@@ -33,7 +34,7 @@ struct exchange {
   names_by_id& fetched_topics;
   response_body& body; ///< what `out` holds at the end is added
   frontend::client_context& client = *asked.client;
-  reader in{asked.body.view(), asked.format};
+  reader in{asked.body.view(), asked.format, topics_of(client.node())};
   writer out{asked.format};
   /// Why the connection closes instead, so that the client asks another node; empty: it does not.
   std::string unanswerable{};

@@ -25,7 +25,8 @@ frontend::task<> name_fetched_topics(exchange& call, log_topics& topics) {
     co_await calls.run();
   }
   for (auto& each : topics) {
-    if (const auto found = names.find(topic_id_of(each.id)); found != names.end())
+    if (const auto found = names.find(topic_id_of(each.id));
+        found != names.end() && is_visible(call.client.node(), found->second))
       each.name = found->second;
     else
       each.fail(error::unknown_topic_id);
@@ -46,7 +47,7 @@ model::fetch_records_request fetch_call_of(const fetch_message& message, const r
   for (const auto& topic : message.topics)
     for (const auto& each : topic.partitions) {
       if (each.outcome.is_ok())
-        fetch.parts.push_back({std::string{topic.name}, static_cast<std::uint32_t>(each.index),
+        fetch.parts.push_back({topic.name, static_cast<std::uint32_t>(each.index),
                                message_offset{static_cast<std::uint64_t>(each.position)},
                                static_cast<std::uint64_t>(each.bytes_max), topic_id_of(topic.id),
                                each.current_epoch});
@@ -113,9 +114,8 @@ frontend::task<> find_offsets(frontend::client_context& client, log_topics& topi
   for (auto& topic : topics)
     for (auto& each : topic.partitions)
       if (each.outcome.is_ok())
-        calls.add(model::find_offset_request{std::string{topic.name},
-                                             static_cast<std::uint32_t>(each.index), query_of(each),
-                                             each.current_epoch},
+        calls.add(model::find_offset_request{topic.name, static_cast<std::uint32_t>(each.index),
+                                             query_of(each), each.current_epoch},
                   offset_receiver(each));
   co_await calls.run();
 }
@@ -124,19 +124,18 @@ frontend::task<> find_offsets(frontend::client_context& client, log_topics& topi
 frontend::task<> refuse_compacted(frontend::client_context& client, log_topics& topics) {
   call_batch lookups{client};
   for (auto& topic : topics)
-    lookups.add(model::resolve_topic_request{std::string{topic.name}},
-                [&topic](const result<resolved_ptr>& answer) {
-                  const auto view = answer ? *answer : nullptr;
-                  for (auto& each : topic.partitions) {
-                    if (!each.outcome.is_ok())
-                      continue;
-                    if (!answer)
-                      each.outcome.code = read_error_of(answer.error().code);
-                    else if (is_kept_whole(view->kafka) &&
-                             each.index < std::ssize(view->partitions))
-                      each.outcome.code = error::policy_violation;
-                  }
-                });
+    lookups.add(
+        model::resolve_topic_request{topic.name}, [&topic](const result<resolved_ptr>& answer) {
+          const auto view = answer ? *answer : nullptr;
+          for (auto& each : topic.partitions) {
+            if (!each.outcome.is_ok())
+              continue;
+            if (!answer)
+              each.outcome.code = read_error_of(answer.error().code);
+            else if (is_kept_whole(view->kafka) && each.index < std::ssize(view->partitions))
+              each.outcome.code = error::policy_violation;
+          }
+        });
   co_await lookups.run();
 }
 
@@ -195,8 +194,7 @@ frontend::task<> handle_delete_records(exchange& call) {
     for (auto& each : topic.partitions) {
       if (!each.outcome.is_ok())
         continue;
-      model::delete_records_request deletion{std::string{topic.name},
-                                             static_cast<std::uint32_t>(each.index)};
+      model::delete_records_request deletion{topic.name, static_cast<std::uint32_t>(each.index)};
       if (each.position >= 0)
         deletion.before = message_offset{static_cast<std::uint64_t>(each.position)};
       calls.add(std::move(deletion), offset_receiver(each));

@@ -103,6 +103,7 @@ frontend::task<> handle_describe_log_dirs(exchange& call) {
   });
   co_await calls.run();
   const auto& node = call.client.node();
+  std::erase_if(views, [&node](const auto& each) { return !is_visible(node, each->name); });
   auto directory = directory_for(call.client);
   for (const auto& view : views) {
     described_topic topic{view->name};

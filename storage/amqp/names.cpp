@@ -3,6 +3,7 @@
 
 #include "storage/model/encodings.hpp"
 #include "storage/model/entry.hpp"
+#include "storage/model/namesakes.hpp"
 #include "storage/model/types.hpp"
 
 #include <algorithm>
@@ -59,8 +60,13 @@ std::string topic_of(std::string_view vhost, std::string_view name) {
          digest_text(name).substr(0, hash_digits);
 }
 
+std::string second_topic_of(std::string_view vhost, std::string_view name) {
+  return topic_of(vhost, name).append(second_queue_suffix);
+}
+
 bool may_rename_queue(std::string_view topic) {
-  return topic.starts_with(hashed_prefix) || topic.starts_with(vhost_topics);
+  return topic.starts_with(hashed_prefix) || topic.starts_with(vhost_topics) ||
+         topic.ends_with(second_queue_suffix);
 }
 
 std::string plain_topic_of(std::string_view vhost, std::string_view topic) {

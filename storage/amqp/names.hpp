@@ -33,7 +33,9 @@ using scoped_name = std::pair<std::string_view, std::string_view>;
 /// The host's prefix, and then the name itself if a topic may have it; otherwise `amqp.`, its
 /// letters and digits, and a hash. Grants name a queue or an exchange by this.
 [[nodiscard]] std::string topic_of(std::string_view vhost, std::string_view name);
-/// Whether `topic_of` can give this topic for a queue of another name.
+/// The queue's topic if `topic_of` was taken. It may be too long to be valid.
+[[nodiscard]] std::string second_topic_of(std::string_view vhost, std::string_view name);
+/// Whether these two can give this topic for a queue of another name.
 [[nodiscard]] bool may_rename_queue(std::string_view topic);
 /// The topic that a client of the host means in `TOPIC/GROUP`, or with `waybill.topics`.
 [[nodiscard]] std::string plain_topic_of(std::string_view vhost, std::string_view topic);

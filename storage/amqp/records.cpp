@@ -124,7 +124,8 @@ any_record parse_queue(const line_reader& in) {
                      .before_exchanges = parse_before_exchanges(in.text("before-exchanges")),
                      .is_abandoned = in.flag("abandoned"),
                      .deletion_cause = in.text("cause"),
-                     .deleted_by = in.text("by")};
+                     .deleted_by = in.text("by"),
+                     .needs_sharing = in.flag("needs-sharing")};
   if (!in.text("node").empty())
     found.owner = {in.text("node"), process_id{in.number("process")}, in.number("connection")};
   found.in_memory = found.owner && in.flag("memory");
@@ -280,6 +281,8 @@ std::string to_text(const queue_record& what) {
     to.number("abandoned", 1);
   if (what.stage == queue_stage::deleting && !what.deletion_cause.empty())
     to.text("cause", what.deletion_cause).text("by", what.deleted_by);
+  if (what.needs_sharing)
+    to.number("needs-sharing", 1);
   if (what.in_memory)
     to.number("memory", 1);
   if (what.owner)

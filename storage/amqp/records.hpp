@@ -159,6 +159,9 @@ struct queue_record {
   /// The `cause` and `by` of its `topic_deletion`, for whichever node completes the deletion.
   /// Stored only in the stage `deleting`, and not by release 0.2.0.
   std::string deletion_cause{}, deleted_by{};
+  /// Kafka's clients see its topic only if that is shared. False for a queue from before cluster
+  /// version 12, until its leader's node has looked whether Kafka's groups read it.
+  bool needs_sharing = false;
 
   /// `owed_below`, until the leader's node has seen that the exchange is gone.
   static constexpr message_offset all_owed{UINT64_MAX};

@@ -5,6 +5,7 @@
 #include "storage/kafka/wire.hpp"
 #include "storage/model/bytes.hpp"
 #include "storage/model/compression.hpp"
+#include "storage/model/namesakes.hpp"
 
 namespace waybill::kafka {
 
@@ -116,6 +117,12 @@ std::size_t group_member::bytes() const {
   return sum;
 }
 
+std::optional<std::string> group_state::topic_called(const std::string& name) const {
+  if (auto second = name + std::string{second_kafka_suffix}; topics.contains(second))
+    return second;
+  return topics.contains(name) ? std::optional{name} : std::nullopt;
+}
+
 std::size_t group_state::bytes() const {
   auto sum = 256 + id.size() + protocol_type.size() + protocol.size() + leader.size();
   for (const auto& each : topics)
@@ -200,9 +207,9 @@ std::map<std::string, std::uint32_t> count_members(const group_state& state) {
   std::map<std::string, std::uint32_t> counts;
   if (state.protocol_type == consumer_protocol)
     for (const auto& [id, member] : state.members)
-      for (const auto& topic : member.topics())
-        if (state.topics.contains(topic))
-          ++counts[topic];
+      for (const auto& name : member.topics())
+        if (const auto topic = state.topic_called(name))
+          ++counts[*topic];
   return counts;
 }
 

@@ -64,6 +64,8 @@ struct group_state {
   /// By topic: what `broker_list::logs` was when the members got their positions, unless 0.
   std::map<std::string, std::uint64_t> logs{};
 
+  /// The one of `topics` that its members know by this name.
+  [[nodiscard]] std::optional<std::string> topic_called(const std::string& name) const;
   /// No less than its record takes.
   [[nodiscard]] std::size_t bytes() const;
 };

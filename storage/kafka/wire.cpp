@@ -1,6 +1,8 @@
 // Big-endian integers, lengths in both encodings, and tagged fields.
 #include "storage/kafka/wire.hpp"
 
+#include "storage/model/namesakes.hpp"
+
 namespace waybill::kafka {
 
 namespace {
@@ -61,6 +63,8 @@ std::int32_t reader::int32() { return static_cast<std::int32_t>(fixed(4)); }
 std::int64_t reader::int64() { return static_cast<std::int64_t>(fixed(8)); }
 uuid reader::id() { return {int64(), int64()}; }
 std::string_view reader::text() { return nullable_text().value_or(""); }
+
+std::string reader::topic() { return topics_ ? topics_(text()) : std::string{text()}; }
 std::string_view reader::bytes() { return take(length(4).value_or(0)); }
 std::size_t reader::count() { return nullable_count().value_or(0); }
 
@@ -137,6 +141,8 @@ void writer::nullable_text(std::optional<std::string_view> value) {
   else
     int16(-1);
 }
+
+void writer::topic(std::string_view name) { text(kafka_name_of(name)); }
 
 void writer::text_or_null(std::string_view value) {
   nullable_text(value.empty() ? std::nullopt : std::optional{value});

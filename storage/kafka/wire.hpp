@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,7 +28,11 @@ struct wire_format {
 /// A read past the end gives zero or an empty view, and clears `good`. Views point into the input.
 class reader {
 public:
-  reader(std::string_view input, wire_format format) : rest_{input}, format_{format} {}
+  /// From a client's name for a topic to the topic's own; empty: they are the same.
+  using topic_lookup = std::function<std::string(std::string_view)>;
+
+  reader(std::string_view input, wire_format format, topic_lookup topics = {})
+      : rest_{input}, format_{format}, topics_{std::move(topics)} {}
 
   [[nodiscard]] std::int16_t version() const { return format_.version; }
   [[nodiscard]] bool good() const { return is_good_; }
@@ -42,6 +47,8 @@ public:
   /// Null reads as empty, here and in `bytes` and `count`.
   std::string_view text();
   std::optional<std::string_view> nullable_text();
+  /// A text that names a topic. @returns the topic's own name
+  std::string topic();
   std::string_view bytes();
   /// Of an array. A count above the bytes left, or beyond `request_items_max`, is malformed.
   std::size_t count();
@@ -59,6 +66,7 @@ private:
 
   std::string_view rest_;
   wire_format format_;
+  topic_lookup topics_;
   std::size_t items_left_ = request_items_max;
   bool is_good_ = true;
 };
@@ -78,6 +86,7 @@ public:
   /// Cuts what exceeds 32,767 bytes.
   void text(std::string_view value);
   void nullable_text(std::optional<std::string_view> value);
+  void topic(std::string_view name);         ///< as Kafka's clients call it
   void text_or_null(std::string_view value); ///< null if it is empty
   void bytes(std::string_view value);
   /// Also the length of bytes that follow through `raw`.
@@ -99,7 +108,7 @@ template <class Topics, class WriteFields>
 void write_topics(writer& out, const Topics& topics, const WriteFields& write_fields) {
   out.count(topics.size());
   for (const auto& topic : topics) {
-    out.text(topic.name);
+    out.topic(topic.name);
     out.count(topic.partitions.size());
     for (const auto& each : topic.partitions) {
       out.int32(each.index);

@@ -240,6 +240,8 @@ struct retention_settings {
   std::uint64_t revision = 0; ///< of the topic's record; 0: it has none
   bool is_in_doubt = false;   ///< they may be outdated, so no message goes because of them
   milliseconds history{};     ///< settled messages stay this long, as far as the disk allows
+  /// Only in a leader's settings: the topic holds a queue that is not shared with Kafka's clients.
+  bool is_private_queue = false;
   [[nodiscard]] bool is_off() const { return keep.count() == 0 && age.count() == 0 && bytes == 0; }
   friend bool operator==(const retention_settings&, const retention_settings&) = default;
 };

@@ -58,6 +58,11 @@ bool is_kept_whole(const kafka_topic_options& topic) {
          topic.configs.at(topic_keys::policy).find("delete") == std::string::npos;
 }
 
+bool is_shared(const kafka_topic_options& topic) {
+  const auto found = topic.configs.find(topic_keys::shared);
+  return found != topic.configs.end() && found->second == "true";
+}
+
 bool is_internal_topic(std::string_view name) {
   return name.starts_with("waybill.") && !name.starts_with(vhost_topics);
 }

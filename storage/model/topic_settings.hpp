@@ -19,6 +19,7 @@ inline constexpr const char* history = "waybill.history.ms";
 inline constexpr const char* trash = "waybill.trash.ms";
 inline constexpr const char* compact = "waybill.compact";
 inline constexpr const char* fetch_ignores_times = "waybill.fetch.ignores.times";
+inline constexpr const char* shared = "waybill.shared";
 // Kafka's view of those above. `unread` says whether `retention.ms` takes unread messages.
 inline constexpr const char* policy = "cleanup.policy";
 inline constexpr const char* retention_ms = "retention.ms";
@@ -63,6 +64,8 @@ void put_setting(topic_settings& into, const std::string& key, const std::string
                                                             const std::string& key);
 /// Whether the cleanup policy is compaction alone, so that no maximum applies.
 [[nodiscard]] bool is_kept_whole(const kafka_topic_options& topic);
+/// Whether Kafka's clients may use the topic, although it holds a queue.
+[[nodiscard]] bool is_shared(const kafka_topic_options& topic);
 /// By its name; AMQP's virtual hosts have ordinary topics.
 [[nodiscard]] bool is_internal_topic(std::string_view name);
 

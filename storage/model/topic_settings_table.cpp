@@ -69,6 +69,13 @@ constexpr auto own_topic_rows() {
        .usual = "false",
        .name = "fetch_ignores_times",
        .sentence = "Give Kafka's consumers delayed and expired messages like any others"},
+      {.key = topic_keys::shared,
+       .type = flag,
+       .usual = "false",
+       .name = "shared",
+       .sentence = "For an AMQP queue: let Kafka's clients use it as a topic",
+       .is_described = false,
+       .is_new = true},
       {.key = topic_keys::unread, .usual = "keep", .choices = "keep drop"},
   });
 }

@@ -83,6 +83,7 @@ def a_queue_shows_its_headers_and_properties(node: Node) -> None:
     channel.basic_publish("", "tasks", b"", pika.BasicProperties(
         content_type="text/plain", headers={"tries": 3, "urgent": True, "nested": {"a": 1}, "to": "anna"}))
     channel.connection.close()
+    node.waybill.call("topic", "set", "tasks", "--shared")
     found, = records_in(node, "tasks")
     must("it has no key, and is no tombstone", (found["key"], found["value"]) == (None, b""), found)
     must("they are text", found["headers"] == [
@@ -116,7 +117,9 @@ def the_group_of_a_queue_stays_with_amqp(node: Node) -> None:
     channel = amqp_channel()
     channel.queue_declare("jobs", durable=True)
     channel.basic_publish("", "jobs", "first")
+    node.waybill.call("topic", "set", "jobs", "--shared")
     create_topic(node.kafka, "no-queue")
+    node.waybill.call("topic", "set", "no-queue", "--shared")
     with contextlib.closing(consumer(node.kafka, "queue")) as client:
         must("a commit is refused", not try_commit(client, "jobs", [0], 1))
         until("another topic has such a group", lambda: try_commit(client, "no-queue", [0], 0))

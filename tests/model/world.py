@@ -68,7 +68,16 @@ class World:
         names = list(self.cluster.nodes)
         return [name for name in names[first:] + names[:first] if self.cluster.nodes[name].wanted]
 
+    def share_queues(self) -> None:
+        """Each time, since a queue may have been declared anew. Without it, Kafka's clients find no topic."""
+        for queue in self.oracle.topics.values():
+            if queue.kind and not queue.is_exclusive:
+                with contextlib.suppress(Refused):
+                    self.native().call("topic", "set", queue.name, "--shared", timeout=2)
+
     def address(self, listener: str, node: int = 0) -> str:
+        if listener == "kafka":
+            self.share_queues()
         if self.rabbitmq:
             return self.rabbitmq.amqp if listener == "amqp" else self.rabbitmq.management
         addresses = [self.cluster.nodes[name].listeners[listener] for name in self.running(node)]

@@ -134,12 +134,16 @@ waybill_program_test(takeover
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/takeover_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld
   LABELS system)
-foreach(each IN ITEMS growth growth_traffic compaction compacted_table)
+foreach(each IN ITEMS growth growth_traffic compaction compacted_table sharing default_replicas)
   waybill_program_test(${each}
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${each}_test.py --bin ${PROJECT_BINARY_DIR}/apps
     PROGRAMS waybill waybilld
     LABELS system)
 endforeach()
+waybill_program_test(clock
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/clock_test.py --bin ${PROJECT_BINARY_DIR}/apps
+  PROGRAMS waybill waybilld waybill-machine-faults
+  LABELS system)
 waybill_program_test(moving_leaders
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/moving_leaders_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld waybill-machine-faults

@@ -2,8 +2,10 @@
 #include "actors/partition/supervising/topic_desk.hpp"
 
 #include "actors/partition/supervising/supervisor_state.hpp"
+#include "actors/rules/access/users.hpp"
 #include "actors/rules/replication/spread.hpp"
 #include "actors/rules/serving/transaction_requests.hpp"
+#include "storage/model/namesakes.hpp"
 
 #include <algorithm>
 #include <random>
@@ -367,8 +369,16 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
   if (t.name.starts_with("waybill.") && !is_compacted(t.record.kafka) && is_compacted(next.kafka))
     return failure{ec::bad_argument,
                    "topic \"" + t.name + "\" is an internal one, and cannot be compacted"};
+  if (const auto other = t.name + std::string{second_kafka_suffix};
+      is_shared(next.kafka) && !is_shared(t.record.kafka) && all_.topics.all().contains(other))
+    return failure{ec::bad_argument, "Kafka's clients have a topic \"" + t.name +
+                                         "\" of their own: delete \"" + other + "\" first"};
   if (change.replicas == 0)
     return std::nullopt;
+  if (is_nodes_topic(t.name) && change.replicas < replicas_of_nodes_topics())
+    return failure{ec::bad_argument, "topic \"" + t.name + "\" is the nodes' own, and needs " +
+                                         std::to_string(replicas_of_nodes_topics()) +
+                                         " replicas in this cluster"};
   if (all_.scope.is_clustered() && change.replicas < t.record.min_in_sync)
     return failure{
         ec::bad_argument,

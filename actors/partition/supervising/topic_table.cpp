@@ -4,6 +4,7 @@
 #include "actors/figures/figures_board.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 #include "storage/amqp/records.hpp"
+#include "storage/model/namesakes.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -121,7 +122,9 @@ topic_settings topic_table::settings_of(const topic_record& record) const {
 
 topic_traits topic_table::traits_of(const std::string& name, const topic_record& record) const {
   const bool is_in_trash = record.deletion && is_trash_topic_name(name);
-  const bool is_queue = is_in_trash ? !record.deletion->queue.empty() : of_queues_.contains(name);
+  const bool is_queue =
+      is_in_trash ? !record.deletion->queue.empty()
+                  : of_queues_.contains({name, true}) || of_queues_.contains({name, false});
   return {!is_queue && !is_internal_topic(is_in_trash ? record.deletion->name : name),
           all_.scope.node->bounds.trash.keep.count() > 0, record.min_in_sync};
 }
@@ -130,7 +133,24 @@ retention_settings topic_table::leaders_retention(const topic& t) const {
   auto settings = retention_in_effect(settings_of(t.record), traits_of(t.name, t.record));
   settings.revision = t.record.revision;
   settings.is_in_doubt = is_in_doubt_;
+  settings.is_private_queue = is_private_queue(t.name);
   return settings;
+}
+
+bool topic_table::is_private_queue(const std::string& name) const {
+  const auto found = topics_.find(name);
+  return of_queues_.contains({name, true}) &&
+         (found == topics_.end() || !is_shared(found->second.record.kafka));
+}
+
+/// Kafka's own topic keeps the name when the queue has gone.
+void topic_table::update_kafka_name(const std::string& name) const {
+  const std::string plain{kafka_name_of(name)};
+  auto& taken = all_.scope.node->taken_from_kafka;
+  if (is_private_queue(plain) || topics_.contains(plain + std::string{second_kafka_suffix}))
+    taken.insert(plain);
+  else
+    taken.erase(plain);
 }
 
 void topic_table::tell_leaders(const topic& t) const {
@@ -149,6 +169,7 @@ void topic_table::take_doubt(const versioned_list& records) {
 
 void topic_table::take_queues(const versioned_list& records) {
   const auto tell = [this](const std::string& name) {
+    update_kafka_name(name);
     if (auto* const t = find(name)) {
       t->view.reset();
       tell_leaders(*t);
@@ -157,18 +178,22 @@ void topic_table::take_queues(const versioned_list& records) {
   for (const auto& [key, stored] : records) {
     const auto record = amqp::parse_record(stored.value);
     const auto* const queue = std::get_if<amqp::queue_record>(&record);
-    const auto name = queue == nullptr || queue->in_memory ? std::string{} : queue->topic;
-    if (const auto known = queue_topics_.find(key); known != queue_topics_.end()) {
-      if (known->second == name)
-        continue;
-      const auto former = queue_topics_.extract(known).mapped();
-      of_queues_.erase(of_queues_.find(former));
-      tell(former);
-    }
-    if (name.empty())
+    const auto now = queue == nullptr || queue->in_memory
+                         ? queue_topic{}
+                         : queue_topic{queue->topic, queue->needs_sharing};
+    const auto former = queue_topics_.extract(key);
+    if (former)
+      of_queues_.erase(of_queues_.find(former.mapped()));
+    if (!now.first.empty())
+      of_queues_.insert(queue_topics_[key] = now);
+    if (former && former.mapped() == now)
       continue;
-    of_queues_.insert(queue_topics_[key] = name);
-    tell(name);
+    if (former && now.first.empty())
+      all_.scope.node->forwarding_queues.erase(former.mapped().first);
+    if (former)
+      tell(former.mapped().first);
+    if (!now.first.empty())
+      tell(now.first);
   }
 }
 
@@ -243,6 +268,7 @@ void topic_table::rename(topic& t, const std::string& name, const topic_record& 
   auto entry = topics_.extract(former);
   entry.key() = names_[record.id] = t.name = name;
   topics_.insert(std::move(entry));
+  update_kafka_name(former);
   t.record.partitions = 0; // it is counted anew
   set_record(t, record);
   all_.scope.node->figures->forget(record.id);
@@ -350,6 +376,7 @@ void topic_table::set_record(topic& t, topic_record record) {
   }
   uncount(t);
   t.record = record;
+  update_kafka_name(t.name);
   if (t.is_in_trash())
     in_trash_.insert(record.id);
   else
@@ -367,6 +394,7 @@ void topic_table::erase(const std::string& name) {
   const auto erased = topics_.extract(name);
   all_.scope.node->figures->forget(erased.mapped().record.id);
   uncount(erased.mapped());
+  update_kafka_name(erased.key());
   look_at_gauges();
 }
 

@@ -104,6 +104,9 @@ private:
   void rename(topic& t, const std::string& name, const topic_record& record);
   void read_partitions(topic& t);
   void tell_leaders(const topic& t) const;
+  [[nodiscard]] bool is_private_queue(const std::string& name) const;
+  /// After a change of the topic with that name, or of its queue.
+  void update_kafka_name(const std::string& name) const;
   void set_record(topic& t, topic_record record);
   /// Takes the topic out of the sums.
   void uncount(const topic& t);
@@ -119,8 +122,9 @@ private:
   map topics_;
   std::map<topic_id, std::string> names_; ///< of topics that have begun
   std::set<topic_id> in_trash_;
-  std::map<std::string, std::string> queue_topics_; ///< by the keys of their queues' records
-  std::multiset<std::string> of_queues_;            ///< the same names
+  using queue_topic = std::pair<std::string, bool>; ///< its name, and `needs_sharing`
+  std::map<std::string, queue_topic> queue_topics_; ///< by the keys of their queues' records
+  std::multiset<queue_topic> of_queues_;            ///< the same
   settings_form told_form_ = settings_form::of_0_3; ///< in which views and leaders have settings
   std::uint64_t partitions_in_all_ = 0;
   bool is_listed_ = false, is_in_doubt_ = true;

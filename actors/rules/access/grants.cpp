@@ -2,6 +2,7 @@
 #include "actors/rules/access/grants.hpp"
 
 #include "config/placement.hpp"
+#include "storage/model/namesakes.hpp"
 #include "storage/model/trash.hpp"
 #include "storage/model/types.hpp"
 
@@ -22,7 +23,8 @@ bool is_name_pattern(std::string text) {
 
 bool is_over(const grant& given, std::string_view topic) {
   // A deleted topic is reached by the name that it had, so that the grants for that name apply.
-  return matches(given.topic, topic) && !is_trash_topic_name(topic) &&
+  return (matches(given.topic, topic) || matches(given.topic, requested_name_of(topic))) &&
+         !is_trash_topic_name(topic) &&
          (!topic.starts_with(own_topics) || given.topic.starts_with(own_topics));
 }
 

@@ -4,7 +4,6 @@
 #include "actors/rules/delivery/partition_history.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
-#include "storage/amqp/names.hpp"
 
 #include <algorithm>
 
@@ -17,8 +16,9 @@ message_offset decided_before(const groups_state& groups, message_offset end) {
 }
 
 /// Then a purge of its group is one for all readers.
-bool is_only_a_queue(const groups_state& groups) {
-  return groups.group_count() == 1 && groups.has_group(std::string{amqp::queue_group}) &&
+bool is_only_a_queue(const desk_context& partition) {
+  const auto& groups = partition.groups();
+  return partition.retention().is_private_queue && groups.group_count() == 1 &&
          !groups.kept_from() && !groups.history().from();
 }
 
@@ -65,9 +65,8 @@ void group_desk::purge_next(const purging_ptr& work) {
     if (!effect)
       continue; // the group was removed meanwhile
     effect->record.discard = work->terms;
-    effect->record.scope = context_.recorded(work->is_for_all || is_only_a_queue(context_.groups())
-                                                 ? purge_scope::topic
-                                                 : purge_scope::group);
+    effect->record.scope = context_.recorded(
+        work->is_for_all || is_only_a_queue(context_) ? purge_scope::topic : purge_scope::group);
     auto& counts = work->current();
     effect->record.discard.joins = counts.messages > 0; // a further part of the same purge
     counts.skipped = std::max(counts.skipped, effect->skipped);

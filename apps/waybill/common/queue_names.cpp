@@ -2,6 +2,9 @@
 #include "apps/waybill/common/queue_names.hpp"
 
 #include "storage/amqp/names.hpp"
+#include "storage/model/trash.hpp"
+
+#include <algorithm>
 
 namespace waybill::cli {
 
@@ -18,6 +21,11 @@ bool is_known_topic(context& c, const std::string& topic) {
       throw;
     return false;
   }
+}
+
+bool has_trash(context& c, const std::string& topic) {
+  const auto all = c.connect().list_trash("");
+  return std::ranges::any_of(all.items, [&topic](const auto& each) { return each.topic == topic; });
 }
 
 } // namespace
@@ -41,14 +49,24 @@ std::string topic_meant(context& c, const std::string& name) {
   if (!c.queue_vhost && is_valid_name(name))
     return name;
   const auto vhost = c.queue_vhost.value_or(std::string{amqp::default_vhost});
-  auto topic = amqp::topic_of(vhost, name);
-  if (!name.empty() && is_known_topic(c, topic))
-    return topic;
+  for (const auto& topic : {amqp::second_topic_of(vhost, name), amqp::topic_of(vhost, name)})
+    if (!name.empty() && is_valid_name(topic) && is_known_topic(c, topic))
+      return topic;
   if (!c.queue_vhost)
     throw usage_error{"TOPIC: " + name_of_something().check(name) +
                       "; and no AMQP queue with stored messages has this name"};
   throw client_error{{ec::not_found, "There is no " + amqp::named("queue", name, vhost) +
                                          " with stored messages: see `waybill amqp queues`."}};
+}
+
+std::string trash_topic_meant(context& c, const std::string& name) {
+  if (name.empty() || (!c.queue_vhost && is_valid_name(name) && !is_trash_topic_name(name)))
+    return name;
+  const auto vhost = c.queue_vhost.value_or(std::string{amqp::default_vhost});
+  if (auto second = amqp::second_topic_of(vhost, name);
+      is_valid_name(second) && (is_known_topic(c, second) || has_trash(c, second)))
+    return second;
+  return amqp::topic_of(vhost, name);
 }
 
 std::string queue_text(const topic_info& topic) {

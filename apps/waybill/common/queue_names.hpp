@@ -14,6 +14,8 @@ void add_queue_vhost_option(command_spec& command, context& c);
 /// Asks the node only if `name` is not valid as a topic's, or `--vhost` was given.
 /// @throws usage_error: it names neither a topic nor a queue; client_error
 [[nodiscard]] std::string topic_meant(context& c, const std::string& name);
+/// Likewise for the trash, where a queue may have no topic any more.
+[[nodiscard]] std::string trash_topic_meant(context& c, const std::string& name);
 
 /// `mail:welcome`, or `jobs in shop`; empty unless it holds a queue of another name.
 [[nodiscard]] std::string queue_text(const topic_info& topic);

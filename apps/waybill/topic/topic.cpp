@@ -107,8 +107,10 @@ std::string trash_text(const retention_change& r) {
 /// Empty: all options have their defaults.
 std::string kafka_options_text(const kafka_topic_options& options) {
   std::string text;
-  if (options.partitioner == key_partitioner::murmur2)
-    text += paragraph("Keys are partitioned by murmur2, as in Kafka's Java client.");
+  if (options.partitioner == key_partitioner::fnv1a)
+    text += paragraph("Keys are partitioned by FNV-1a, unlike in Kafka's Java client.");
+  if (is_shared(options))
+    text += paragraph("It is shared with Kafka's clients.");
   if (options.fetch_ignores_times)
     text += paragraph("Kafka's consumers get delayed and expired messages like any others.");
   if (compaction_of(options))
@@ -229,7 +231,7 @@ status set(context& c, const topic_command& s) {
   if (s.is_empty())
     throw usage_error{"nothing to set: use --partitions, --replicas, --compact, --keep, "
                       "--retain-age, --retain-bytes, --history, --trash, "
-                      "--fetch-ignores-times or --kafka-config"};
+                      "--shared, --fetch-ignores-times or --kafka-config"};
   client depot = c.connect();
   const auto now = change_topic(depot, s.name, s);
   const auto text = retention_text(now.retention) + taken_early(now);
@@ -371,16 +373,34 @@ constexpr const char* on_retention =
 void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topic_command>& s) {
   auto* change = topic.add_subcommand(
       "set", "Change a topic's partitions, replicas, retention and Kafka settings");
-  change->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
+  add_topic_argument(*change, c, s->name, "The topic")->required();
   add_arguments(*change, set_topic_arguments(*s));
   change
       ->add_flag_callback(
           "--no-compact", [s] { s->settings[topic_keys::compact] = "false"; },
           "Turn compaction off; the last values stay, as with --keep")
       ->excludes("--compact");
+  change
+      ->add_flag_callback(
+          "--no-shared", [s] { s->settings[topic_keys::shared] = "false"; },
+          "Hide an AMQP queue from Kafka's clients again")
+      ->excludes("--shared");
   change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
                  "Example: waybill topic set orders --replicas 3 --retain-age 30d");
   change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
+}
+
+void add_release_command(command_spec& topic, context& c, const std::shared_ptr<topic_command>& s) {
+  auto* command = topic.add_subcommand("release-producer",
+                                       "Forget a producer's name, which makes room for another");
+  add_topic_argument(*command, c, s->name, "The topic")->required();
+  command->add_option("NAME", s->producer, "The producer's name")
+      ->required()
+      ->check(name_of_something());
+  command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
+  command->footer("A topic remembers what was sent under a chosen name until that is released.\n"
+                  "Example: waybill topic release-producer logs web-1 --yes");
+  command->callback([s, &c] { c.run = [s, &c] { return release(c, *s); }; });
 }
 
 } // namespace

@@ -27,13 +27,6 @@ struct trash_options : restore_request {
   bool yes = false;
 };
 
-/// A deleted queue has no topic that could be asked for, so its name is only converted.
-std::string topic_named(const context& c, const std::string& name) {
-  if (name.empty() || (!c.queue_vhost && is_valid_name(name) && !is_trash_topic_name(name)))
-    return name;
-  return amqp::topic_of(c.queue_vhost.value_or(std::string{amqp::default_vhost}), name);
-}
-
 std::string contents_text(const restored_item& what) {
   return counted(what.messages, "message") +
          (what.dead_letters > 0 ? " and " + counted(what.dead_letters, "dead letter") : "");
@@ -86,7 +79,7 @@ private:
 std::string minute_text(wall_time at) { return iso_time(at).substr(0, 16) + "Z"; }
 
 status list_trash(context& c, const trash_options& s) {
-  const auto found = c.connect().list_trash(topic_named(c, s.topic));
+  const auto found = c.connect().list_trash(trash_topic_meant(c, s.topic));
   table t{{{"ITEM", align::left, overlong::stays_whole},
            {"OF"},
            {"MESSAGES", align::right},
@@ -140,8 +133,8 @@ std::string outcome_text(const restore_outcome& outcome, const restore_request& 
 }
 
 status restore_trash(context& c, restore_request request) {
-  request.topic = topic_named(c, request.topic);
-  request.to_topic = topic_named(c, request.how.to);
+  request.topic = trash_topic_meant(c, request.topic);
+  request.to_topic = trash_topic_meant(c, request.how.to);
   client cluster = c.connect();
   auto trial = request;
   trial.how.dry_run = true;
@@ -166,7 +159,7 @@ status restore_trash(context& c, restore_request request) {
 }
 
 status empty_trash(context& c, const trash_options& s) {
-  const auto topic = topic_named(c, s.topic);
+  const auto topic = trash_topic_meant(c, s.topic);
   client cluster = c.connect();
   if (!s.yes && ::isatty(STDIN_FILENO) != 0) {
     const auto count = cluster.list_trash(topic).items.size();

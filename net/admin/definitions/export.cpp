@@ -8,20 +8,22 @@
 #include "storage/amqp/field_table.hpp"
 #include "storage/amqp/names.hpp"
 #include "storage/model/group_settings.hpp"
+#include "storage/model/namesakes.hpp"
 #include "storage/model/transaction_records.hpp"
 
 namespace waybill::admin {
 
 namespace {
 
-/// A queue's topic is left out, unless it has a retention of its own.
+/// A queue's topic is left out, unless it has settings of its own, or its name tells that the
+/// queue is not the topic of its name.
 void add_topic(definitions& to, const topic_info& topic, const cluster_state& state,
                const std::set<std::string>& queue_topics) {
   const bool is_queue = queue_topics.contains(topic.name);
   topic_definition made{topic.name, {}, !is_queue, !is_queue};
   made.request.settings = change_between(usual_settings(), settings_of_topic(topic));
-  made.request.partitioner = topic.kafka.partitioner;
   if (!is_queue) {
+    made.request.partitioner = topic.kafka.partitioner;
     made.request.partitions = static_cast<std::uint32_t>(topic.partitions.size());
     made.request.kept.local = topic.local;
   }
@@ -29,15 +31,15 @@ void add_topic(definitions& to, const topic_info& topic, const cluster_state& st
   if (!is_queue && state.is_clustered && !topic.partitions.empty())
     made.request.kept = {replicas_of(topic), topic.partitions.front().min_in_sync, topic.local,
                          replicas_of(topic) == 1};
-  if (!is_queue || !made.request.settings.empty() ||
-      topic.kafka.partitioner != key_partitioner::fnv1a)
+  if (!is_queue || !made.request.settings.empty() || topic.name.ends_with(second_queue_suffix))
     to.topics.push_back(std::move(made));
   std::map<std::string, policy_change> groups;
   for (const auto& each : topic.backlog)
     groups.try_emplace(each.group);
   if (const auto listed = state.groups.find(topic.name); listed != state.groups.end())
     for (const auto& each : listed->second)
-      groups[each.name] = each.policy;
+      if (auto& policy = groups[each.name] = each.policy; policy.kind == group_kind::offsets)
+        policy.expires.reset(); // the node gives it one until its first commit
   for (const auto& [name, policy] : groups)
     if (!is_queue || name != amqp::queue_group)
       to.groups.push_back({topic.name, name, {policy, {}}});
@@ -83,8 +85,8 @@ json definition_json(const topic_definition& topic) {
     if (given || (!row.takes_default && row.type != setting_type::flag))
       object[std::string{row.name}] = setting_json(row, given ? given.mapped() : "");
   }
-  if (request.partitioner == key_partitioner::murmur2)
-    object["partitioner"] = "murmur2";
+  if (request.partitioner == key_partitioner::fnv1a)
+    object["partitioner"] = "fnv1a";
   for (const auto& [key, text] : rest)
     object["kafka_configs"][key] = text;
   return object;
@@ -170,18 +172,23 @@ std::uint32_t replicas_of(const topic_info& topic) {
   return topic.replicas != 0 ? topic.replicas : static_cast<std::uint32_t>(first_replicas(topic));
 }
 
+std::string topic_in(const cluster_state& state, std::string_view vhost, std::string_view queue) {
+  auto second = amqp::second_topic_of(vhost, queue);
+  return state.topics.contains(second) ? second : amqp::topic_of(vhost, queue);
+}
+
 definitions definitions_of(const cluster_state& state) {
   definitions all;
   std::set<std::string> queue_topics,
       left_out{std::string{access_topic}, std::string{transactions_topic}};
   for (const auto& each : state.amqp.queues) {
     if (each.exclusive || each.auto_delete || each.name.starts_with("amq.")) {
-      left_out.insert(amqp::topic_of(each.vhost, each.name));
+      left_out.insert(topic_in(state, each.vhost, each.name));
       continue;
     }
-    queue_topics.insert(amqp::topic_of(each.vhost, each.name));
+    queue_topics.insert(topic_in(state, each.vhost, each.name));
     if (amqp::find_text(each.arguments, "x-queue-type") == "stream") // its arguments say it all
-      left_out.insert(amqp::topic_of(each.vhost, each.name));
+      left_out.insert(topic_in(state, each.vhost, each.name));
     keep_classic(all.amqp.queues.emplace_back(each), state.amqp.vhosts);
   }
   for (const auto& each : state.amqp.vhosts)
@@ -193,7 +200,7 @@ definitions definitions_of(const cluster_state& state) {
       all.amqp.exchanges.push_back(each);
   std::map<std::string, const model::binding_definition*> bindings;
   for (const auto& each : state.amqp.bindings)
-    if (each.to_exchange || queue_topics.contains(amqp::topic_of(each.vhost, each.destination)))
+    if (each.to_exchange || queue_topics.contains(topic_in(state, each.vhost, each.destination)))
       bindings[identity_of(each)] = &each;
   for (const auto& [identity, each] : bindings)
     all.amqp.bindings.push_back(*each);

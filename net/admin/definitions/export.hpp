@@ -20,6 +20,10 @@ struct cluster_state {
   std::vector<std::string> silent;        ///< nodes that have not said which such topics they have
 };
 
+/// The topic of a queue that exists.
+[[nodiscard]] std::string topic_in(const cluster_state& state, std::string_view vhost,
+                                   std::string_view queue);
+
 /// The number that was asked for, or else that of the first partition.
 [[nodiscard]] std::uint32_t replicas_of(const topic_info& topic);
 

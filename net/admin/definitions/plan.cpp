@@ -10,6 +10,7 @@
 #include "net/admin/text.hpp"
 #include "storage/amqp/arguments.hpp"
 #include "storage/model/group_settings.hpp"
+#include "storage/model/namesakes.hpp"
 
 #include <algorithm>
 
@@ -81,6 +82,7 @@ std::optional<std::string> growth_objection(const topic_definition& wanted, cons
     for (const auto& each : groups->second)
       if (each.policy.ordered == true)
         asked.ordered_group = each.name;
+  asked.has_compacted_messages = is_compacted(now.kafka) && held_messages(now) > 0;
   const auto valid = check_count(asked);
   return valid ? std::nullopt : std::optional{valid.error().detail};
 }
@@ -238,7 +240,7 @@ public:
   planner(const definitions& wanted, const cluster_state& state, plan_scope scope)
       : wanted_{wanted}, state_{state}, scope_{scope}, compares_{scope == plan_scope::everything} {
     for (const auto& each : wanted.amqp.queues)
-      queue_topics_.insert(amqp::topic_of(each.vhost, each.name));
+      queue_topics_.insert(planned_topic(each, wanted, state));
     for (const auto& each : wanted.groups)
       groups_by_topic_[each.topic].push_back(each);
   }
@@ -257,10 +259,14 @@ public:
     refuse("`amqp.policies`: ", amqp_.order_policies());
     for (std::size_t i = 0; i < wanted_.amqp.exchanges.size(); ++i)
       refuse(place_of("amqp.exchanges", i), amqp_.plan_exchange(wanted_.amqp.exchanges[i]));
+    for (std::size_t i = 0; i < wanted_.topics.size(); ++i)
+      if (precedes_queue(wanted_.topics[i]))
+        plan_topic(wanted_.topics[i], place_of("topics", i));
     for (std::size_t i = 0; i < wanted_.amqp.queues.size(); ++i)
       refuse(place_of("amqp.queues", i), amqp_.plan_queue(wanted_.amqp.queues[i]));
     for (std::size_t i = 0; i < wanted_.topics.size(); ++i)
-      plan_topic(wanted_.topics[i], place_of("topics", i));
+      if (!precedes_queue(wanted_.topics[i]))
+        plan_topic(wanted_.topics[i], place_of("topics", i));
     for (std::size_t i = 0; i < wanted_.groups.size(); ++i)
       plan_group(wanted_.groups[i], place_of("groups", i));
     for (auto& each : after_groups_)
@@ -282,6 +288,10 @@ private:
   void refuse(const std::string& place, const amqp::verdict& why) {
     if (why)
       plan_.conflicts.push_back(place + why->words);
+  }
+  /// Otherwise the queue of the same name would take its place.
+  [[nodiscard]] bool precedes_queue(const topic_definition& topic) const {
+    return queue_topics_.contains(topic.name + std::string{second_queue_suffix});
   }
   void add_update(planned_change change) {
     if (compares_ && !change.details.empty())

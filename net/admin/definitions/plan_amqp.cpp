@@ -47,6 +47,31 @@ std::optional<std::string> why_not_free(const std::string& topic, const cluster_
   return std::nullopt;
 }
 
+/// A topic with the queue's name in the definitions holds that queue's settings, unless they list
+/// the queue's second topic too, or give it partitions that no queue has.
+std::string planned_topic(const model::queue_definition& queue, const definitions& wanted,
+                          const cluster_state& state) {
+  auto first = amqp::topic_of(queue.vhost, queue.name);
+  auto second = amqp::second_topic_of(queue.vhost, queue.name);
+  if (const auto now = state.topics.find(first);
+      now != state.topics.end() && is_valid_name(second)) {
+    const bool is_declared = std::ranges::any_of(state.amqp.queues, [&queue](const auto& each) {
+      return each.name == queue.name && each.vhost == queue.vhost;
+    });
+    if (is_declared)
+      return topic_in(state, queue.vhost, queue.name);
+    return std::ranges::count(now->second.backlog, amqp::queue_group, &group_backlog::group) > 0
+               ? first
+               : second;
+  }
+  const auto listed = std::ranges::find(wanted.topics, first, &topic_definition::name);
+  if (listed != wanted.topics.end() && is_valid_name(second) &&
+      (listed->request.partitions > 1 ||
+       std::ranges::count(wanted.topics, second, &topic_definition::name) > 0))
+    return second;
+  return topic_in(state, queue.vhost, queue.name);
+}
+
 amqp_planner::amqp_planner(const definitions& wanted, const cluster_state& state, plan_scope scope,
                            std::vector<planned_change>& changes)
     : wanted_{wanted}, state_{state}, scope_{scope}, changes_{changes} {
@@ -207,9 +232,9 @@ amqp::verdict amqp_planner::plan_queue(const model::queue_definition& wanted) {
     return compares_ ? amqp::difference(now->second, record) : std::nullopt;
   if (wanted.name.starts_with("amq."))
     return reserved_name();
-  const auto* topic = find_topic(amqp::topic_of(wanted.vhost, wanted.name));
-  auto why = topic ? std::nullopt
-                   : why_not_free(amqp::topic_of(wanted.vhost, wanted.name), state_, scope_);
+  const auto name = planned_topic(wanted, wanted_, state_);
+  const auto* topic = find_topic(name);
+  auto why = topic ? std::nullopt : why_not_free(name, state_, scope_);
   if (topic && (topic->partitions.size() != 1 || topic->backlog.size() != 1 ||
                 topic->backlog.front().group != amqp::queue_group))
     why = "the topic " + topic->name + " exists and is not a queue: choose another name";

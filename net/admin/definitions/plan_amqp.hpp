@@ -10,6 +10,10 @@ namespace waybill::admin {
 [[nodiscard]] std::optional<std::string> why_not_free(const std::string& topic,
                                                       const cluster_state& state, plan_scope scope);
 
+/// The topic that a queue has, or will have once the definitions are applied.
+[[nodiscard]] std::string planned_topic(const model::queue_definition& queue,
+                                        const definitions& wanted, const cluster_state& state);
+
 /// Each call adds the change that it needs, and later calls count on it. A verdict is a conflict.
 class amqp_planner {
 public:

@@ -39,9 +39,14 @@ std::string advice_for_permission(const json& object) {
   for (const auto* field : {"configure", "write", "read"})
     if (label_in(object, field) != ".*")
       return "grants are not regular expressions; see Permissions in docs/amqp.md";
-  const auto all = "'" + amqp::plain_topic_of(label_in(object, "vhost"), "*");
+  const auto vhost = label_in(object, "vhost");
+  const bool is_default = vhost == amqp::default_vhost;
+  const auto all = "'" + amqp::plain_topic_of(vhost, is_default ? "PREFIX*" : "*");
   return "grant it with `waybill user set " + user_in_command(label_in(object, "user")) +
-         " --manage " + all + "' --publish " + all + "' --consume " + all + "/*'`";
+         " --manage " + all + "' --publish " + all + "' --consume " + all + "/*'`" +
+         (is_default ? " for each prefix of its queues and exchanges; `*` alone would also cover "
+                       "all topics, and so Kafka's"
+                     : "");
 }
 
 std::string advice_for_parameter(const std::string& component) {

@@ -45,7 +45,9 @@ void check_resources(admin_message& message) {
 }
 
 resource& read_resource(reader& in, admin_message& into) {
-  into.resources.push_back({resource_type{in.int8()}, std::string{in.text()}});
+  const resource_type type{in.int8()};
+  into.resources.push_back(
+      {type, type == resource_type::topic ? in.topic() : std::string{in.text()}});
   return into.resources.back();
 }
 
@@ -64,7 +66,7 @@ void write_resource(writer& out, const resource& which) {
   out.code(which.outcome.code);
   out.text_or_null(which.outcome.message);
   out.int8(static_cast<std::int8_t>(which.type));
-  out.text(which.name);
+  out.topic(which.name);
 }
 
 void write_config(writer& out, const described_config& config) {
@@ -119,7 +121,7 @@ void write_topic_metadata(writer& out, const resource& topic) {
   if (out.version() >= 12 && topic.has_only_id())
     out.nullable_text(std::nullopt);
   else
-    out.text(topic.name);
+    out.topic(topic.name);
   if (out.version() >= 10)
     out.id(topic.id);
   if (out.version() >= 1) // internal topics match no subscription's pattern
@@ -163,7 +165,7 @@ admin_message read_metadata(reader& in) {
     auto& topic = message.resources.emplace_back();
     if (in.version() >= 10)
       topic.id = in.id();
-    topic.name = in.text();
+    topic.name = in.topic();
     in.end_struct();
   }
   if (in.version() >= 4)
@@ -219,7 +221,7 @@ admin_message read_create_topics(reader& in) {
   admin_message message;
   for (auto left = in.count(); left > 0 && in.good(); --left) {
     auto& topic = message.resources.emplace_back();
-    topic.name = in.text();
+    topic.name = in.topic();
     topic.partition_count = in.int32();
     topic.replica_count = in.int16();
     auto assigned = in.count();
@@ -247,7 +249,7 @@ void write_create_topics(writer& out, const admin_message& message) {
   out.int32(0); // throttle time
   out.count(message.resources.size());
   for (const auto& topic : message.resources) {
-    out.text(topic.name);
+    out.topic(topic.name);
     if (out.version() >= 7)
       out.id(topic.id);
     out.code(topic.outcome.code);
@@ -270,7 +272,7 @@ admin_message read_create_partitions(reader& in) {
   admin_message message;
   for (auto left = in.count(); left > 0 && in.good(); --left) {
     auto& topic = message.resources.emplace_back();
-    topic.name = in.text();
+    topic.name = in.topic();
     topic.partition_count = in.int32();
     for (auto assigned = in.nullable_count().value_or(0); assigned > 0; --assigned) {
       topic.outcome = {
@@ -293,7 +295,7 @@ void write_create_partitions(writer& out, const admin_message& message) {
   out.int32(0); // throttle time
   out.count(message.resources.size());
   for (const auto& topic : message.resources) {
-    out.text(topic.name);
+    out.topic(topic.name);
     out.code(topic.outcome.code);
     out.text_or_null(topic.outcome.message);
     out.end_struct();
@@ -305,7 +307,7 @@ admin_message read_delete_topics(reader& in) {
   admin_message message;
   for (auto left = in.count(); left > 0 && in.good(); --left) {
     auto& topic = message.resources.emplace_back();
-    topic.name = in.text();
+    topic.name = in.topic();
     if (in.version() >= 6) {
       topic.id = in.id();
       in.end_struct();
@@ -326,7 +328,7 @@ void write_delete_topics(writer& out, const admin_message& message) {
     if (topic.has_only_id())
       out.nullable_text(std::nullopt);
     else
-      out.text(topic.name);
+      out.topic(topic.name);
     if (out.version() >= 6)
       out.id(topic.id);
     out.code(topic.outcome.code);

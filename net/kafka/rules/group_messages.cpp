@@ -46,7 +46,7 @@ void read_positions(reader& in, api key, requested_group& group) {
   const auto topics = in.nullable_count();
   group.wants_all_topics = !topics;
   for (auto left = topics.value_or(0); left > 0 && in.good(); --left) {
-    auto& topic = group.topics.emplace_back(topic_positions{std::string{in.text()}});
+    auto& topic = group.topics.emplace_back(topic_positions{in.topic()});
     for (auto partitions = in.count(); partitions > 0 && in.good(); --partitions) {
       auto& each = topic.partitions.emplace_back(partition_position{in.int32()});
       if (key != api::offset_commit && key != api::txn_offset_commit)
@@ -124,7 +124,7 @@ void throttle_since(writer& out, int version) {
 void write_positions(writer& out, api key, const requested_group& group) {
   out.count(group.topics.size());
   for (const auto& topic : group.topics) {
-    out.text(topic.name);
+    out.topic(topic.name);
     out.count(topic.partitions.size());
     for (const auto& each : topic.partitions) {
       out.int32(each.partition);

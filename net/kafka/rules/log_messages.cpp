@@ -22,7 +22,7 @@ log_topics read_log_topics(reader& in, topic_naming naming,
     if (naming == topic_naming::by_id)
       topic.id = in.id();
     else
-      topic.name = in.text();
+      topic.name = in.topic();
     for (auto partitions = in.count(); partitions > 0 && in.good(); --partitions) {
       topic.partitions.push_back({in.int32()});
       read_fields(in, topic.partitions.back());
@@ -173,7 +173,7 @@ std::vector<shared_bytes> write_fetch(writer& out, const fetch_message& message)
     if (out.version() >= first_fetch_by_id)
       out.id(topic.id);
     else
-      out.text(topic.name);
+      out.topic(topic.name);
     out.count(topic.partitions.size());
     for (const auto& each : topic.partitions)
       write_fetch_partition(out, each, pieces);
@@ -230,7 +230,7 @@ void write_epoch_ends(writer& out, const log_topics& topics) {
     out.int32(0); // throttle time
   out.count(topics.size());
   for (const auto& topic : topics) {
-    out.text(topic.name);
+    out.topic(topic.name);
     out.count(topic.partitions.size());
     for (const auto& each : topic.partitions) {
       out.code(each.outcome.code);

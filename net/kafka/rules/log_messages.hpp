@@ -29,7 +29,7 @@ struct log_partition {
 };
 
 struct log_topic {
-  std::string_view name{};
+  std::string name{};
   uuid id{}; ///< instead of the name, from `first_fetch_by_id` on
   std::vector<log_partition> partitions{};
 

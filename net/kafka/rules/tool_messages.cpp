@@ -72,7 +72,7 @@ std::optional<described_topics> read_named_partitions(reader& in) {
   const auto count = in.nullable_count();
   described_topics topics;
   for (auto left = count.value_or(0); left > 0 && in.good(); --left) {
-    topics.push_back({std::string{in.text()}});
+    topics.push_back({in.topic()});
     for (auto partitions = in.count(); partitions > 0 && in.good(); --partitions)
       topics.back().partitions.push_back({in.int32()});
     in.end_struct();

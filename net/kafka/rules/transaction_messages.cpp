@@ -32,7 +32,7 @@ void write_producer(writer& out, const transaction_producer& producer) {
 log_topics read_added_partitions(reader& in) {
   log_topics topics;
   for (auto left = in.count(); left > 0 && in.good(); --left) {
-    auto& topic = topics.emplace_back(log_topic{in.text()});
+    auto& topic = topics.emplace_back(log_topic{in.topic()});
     for (auto partitions = in.count(); partitions > 0 && in.good(); --partitions)
       topic.partitions.push_back({in.int32()});
     in.end_struct();
@@ -174,7 +174,7 @@ void write_describe_transactions(writer& out, const std::vector<described_transa
       topics[each.topic].insert(each.partition.number);
     out.count(topics.size());
     for (const auto& [name, partitions] : topics) {
-      out.text(name);
+      out.topic(name);
       out.count(partitions.size());
       for (const auto each : partitions)
         out.int32(static_cast<std::int32_t>(each));

@@ -35,8 +35,8 @@ def topics_are_open_to_both_sides(node: Node, connection: Any) -> None:
          == ("orders", {"waybill-key": "native"}, b"two boxes"), properties)
     with refused(connection, 404, "no topic 'ordres'") as other:
         other.basic_publish("waybill.topics", "ordres", "")
-    with refused(connection, 406, "is not a queue") as other:
-        other.queue_declare("orders")
+    must("a queue with the topic's name is empty", channel.queue_declare("orders").method.message_count == 0)
+    channel.queue_delete("orders")
     channel.queue_declare("mail")
     channel.queue_declare("mail/retry")
     channel.basic_publish("", "mail", "x")

@@ -95,7 +95,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
   const { topic, retention } = row;
   const configs = Object.entries(row.kafka_configs).map(([name, value]) => `${name}=${value}`);
   const isCompacted = !!row.kafka_configs["cleanup.policy"]?.includes("compact");
-  const change = ({ partitions, replicas, compact, times, ...rest }: Entered) =>
+  const change = ({ partitions, replicas, compact, shared, times, ...rest }: Entered) =>
     send(
       "patch",
       "/v1/topics/{topic}",
@@ -104,6 +104,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
         partitions: numberIn(partitions),
         replicas: numberIn(replicas),
         compact: compact ? compact === "on" : undefined,
+        shared: shared ? shared === "yes" : undefined,
         fetch_ignores_times: times ? times === "ignore" : undefined,
         ...rest,
       },
@@ -126,6 +127,7 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
       <Field label="Maximum size of each partition" name="retain_bytes" placeholder="such as 10GB" />
       <Field label="Keep what is discarded in the trash for" name="trash" placeholder="such as 12h, or default" />
       <SelectField label="Compaction: remove a key’s older messages for good" name="compact" of={["", "on", "off"]} />
+      <SelectField label="If it is an AMQP queue: shared with Kafka’s clients" name="shared" of={["", "yes", "no"]} />
       <SelectField label="Delays and expiry, for Kafka’s consumers" name="times" of={["", "apply", "ignore"]} />
     </Action>
   );
