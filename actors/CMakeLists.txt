@@ -41,6 +41,7 @@ add_library(waybill_rules STATIC
   rules/delivery/groups_keeping.cpp rules/delivery/partition_history.cpp rules/serving/idle_readers.cpp
   rules/delivery/reason_shape.cpp
   rules/delivery/offset_reading.cpp rules/delivery/sequence_table.cpp
+  rules/delivery/queue_routine.cpp
   rules/serving/fetch_handler.cpp rules/serving/offset_handler.cpp
   rules/delivery/groups_discards.cpp rules/delivery/groups_times.cpp
   rules/delivery/space_planner.cpp rules/delivery/trash_list.cpp

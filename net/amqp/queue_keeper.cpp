@@ -53,7 +53,17 @@ void queue_keeper::look_at(const std::string& topic, milliseconds when) {
   of.due = earlier<milliseconds>(of.due, when);
 }
 
+/// The partition supervisor takes the topic out when the queue's record has gone.
+void queue_keeper::note_forwarding(const queue_record& queue) const {
+  if (auto& forwarding = bridge_.node().forwarding_queues(); queue.terms.dead_letter_exchange)
+    forwarding.insert(queue.topic);
+  else
+    forwarding.erase(queue.topic);
+}
+
 void queue_keeper::changed(const queue_ptr& queue) {
+  if (queue->stage != queue_stage::deleting)
+    note_forwarding(*queue);
   auto& of = charges_[queue->topic];
   const bool is_ready = queue->stage == queue_stage::ready;
   of.due = bridge_.on().now() + (is_ready ? milliseconds{0} : unfinished_for);
@@ -194,10 +204,7 @@ task<std::optional<milliseconds>> queue_keeper::look_as_leader(queue_ptr queue, 
     co_return again_soon; // the bell rings before the supervisor knows the leader
   if (!place.is_led_here)
     co_return std::nullopt;
-  if (auto& forwarding = bridge_.node().forwarding_queues(); queue->terms.dead_letter_exchange)
-    forwarding.insert(queue->topic);
-  else
-    forwarding.erase(queue->topic);
+  note_forwarding(*queue);
   auto applied = co_await queues_.apply_policy(queue);
   if (applied && !queue->needs_sharing && knows_sharing_)
     applied = co_await decide_sharing(queue);

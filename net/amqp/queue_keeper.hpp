@@ -34,6 +34,7 @@ private:
     std::shared_ptr<void> timer; ///< for a look that does not wait for the next tick
     task<> looking;
   };
+  void note_forwarding(const queue_record& queue) const;
   void rung(const std::string& topic, message_offset from);
   void look_at(const std::string& topic, milliseconds when);
   void begin(const std::string& topic, charge& of);

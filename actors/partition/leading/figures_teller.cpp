@@ -4,6 +4,7 @@
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/figures_board.hpp"
 #include "actors/partition/leading/lookup_desk.hpp"
+#include "actors/rules/delivery/queue_routine.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
 #include "actors/turn_time.hpp"
@@ -76,7 +77,9 @@ void figures_teller::applied(const entry& e, const applied_entry& changes, const
   if (const auto* const record = std::get_if<delivery_record>(&changes.record))
     count_settled(*record);
   for (const auto& each : changes.letters)
-    if (const auto* const put = std::get_if<dead_letter_put>(&each); put && !put->is_restored)
+    if (const auto* const put = std::get_if<dead_letter_put>(&each);
+        put && !put->is_restored &&
+        (put->letter.why != failed_because::expired || !scope_.forwards_letters(put->group)))
       tally_->buried(put->group, put->letter.why);
 }
 
@@ -200,6 +203,9 @@ group_figures figures_teller::figures_of(const group_view& view, const group_fil
   made.on_their_way = groups.transfers_of(view.group)->size() - fill.in_doubt;
   made.consumers = view.consumers;
   made.held_back = view.held_back ? 1 : 0;
+  if (view.consumers == 0 && scope_.forwards_letters(view.group) &&
+      waits_for_expiry(groups, view.group))
+    return made;
   if (const auto oldest = groups.first_due(view.group, now))
     made.oldest = tally_->times().of(*oldest).value_or(now);
   return made;

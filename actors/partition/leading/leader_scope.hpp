@@ -4,6 +4,7 @@
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/partition/partition_leader.hpp"
 #include "actors/rules/serving/serving_hosts.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <random>
 #include <string>
@@ -29,6 +30,10 @@ public:
   [[nodiscard]] milliseconds patience() const { return node->bounds.storage.request_timeout; }
   [[nodiscard]] storage_reader_actor reader(caf::atom_value role) const {
     return find_role<storage_reader_actor>(self->system(), role);
+  }
+  /// Whether the group is that of a queue with a dead-letter exchange.
+  [[nodiscard]] bool forwards_letters(std::string_view group) const {
+    return group == amqp::queue_group && node->forwarding_queues.contains(topic);
   }
   /// The partition, as the subject of an alarm.
   [[nodiscard]] std::string name() const { return partition_name(topic, partition.number); }

@@ -3,7 +3,9 @@
 
 #include "actors/figures/connection_registry.hpp"
 #include "actors/figures/figures_board.hpp"
+#include "actors/rules/delivery/queue_routine.hpp"
 #include "actors/rules/serving/group_expiry.hpp"
+#include "storage/amqp/names.hpp"
 
 #include <algorithm>
 
@@ -34,7 +36,7 @@ group_gauges& partition_gauges::of(const std::string& group) {
 }
 
 void partition_gauges::looked_at_letters(const std::string& group) {
-  if (const auto fill = leader_.has_begun() ? leader_.leases().fill_of(group) : std::nullopt)
+  if (const auto fill = leader_.has_begun() ? fill_of(group) : std::nullopt)
     of(group).looked(*fill);
 }
 
@@ -138,9 +140,35 @@ void partition_gauges::turned() {
 
 // ---- Looks --------------------------------------------------------------------------------------
 
+/// Without what is routine in a queue: dead letters that it forwards or discards, and messages that
+/// wait for that. `amqp-letters-waiting` tells of those that cannot be forwarded.
+std::optional<group_fill> partition_gauges::fill_of(const std::string& group) {
+  auto fill = leader_.leases().fill_of(group);
+  if (!fill || group != amqp::queue_group)
+    return fill;
+  if (scope_.forwards_letters(group)) {
+    fill->dead_held = 0;
+    if (fill->consumers == 0 && waits_for_expiry(groups(), group))
+      fill->due = fill->leased;
+  } else if (const auto passing = count_passing_letters(groups(), group, leader_.time().wall());
+             passing > 0) {
+    fill->dead_held -= passing;
+    look_by(leader_.time().steady() + letters_pass_within);
+  }
+  return fill;
+}
+
 void partition_gauges::rose(const std::string& group) {
-  if (const auto fill = leader_.leases().fill_of(group))
-    of(group).rose(*fill);
+  auto fill = leader_.leases().fill_of(group);
+  if (!fill)
+    return;
+  auto& gauges = of(group);
+  // A look finds out which of a queue's new dead letters stay.
+  if (group == amqp::queue_group && fill->dead_held > gauges.letters.held()) {
+    fill->dead_held = gauges.letters.held();
+    look_by(leader_.time().steady() + letters_pass_within);
+  }
+  gauges.rose(*fill);
 }
 
 void partition_gauges::look_by(milliseconds when) { due_ = std::min(due_.value_or(when), when); }
@@ -170,7 +198,7 @@ void partition_gauges::look() {
   });
   for (const auto& group : watched) {
     auto& each = of(group);
-    each.look(*leader_.leases().fill_of(group), leader_.time().steady());
+    each.look(*fill_of(group), leader_.time().steady());
     if (const auto next = each.next())
       look_by(*next);
   }

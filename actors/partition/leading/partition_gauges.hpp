@@ -39,6 +39,7 @@ private:
 
   void applied_group(const group_record& record);
   void tell_expired(const group_record& record, const applied_entry& changes) const;
+  [[nodiscard]] std::optional<group_fill> fill_of(const std::string& group);
   void rose(const std::string& group);
   void look();
   [[nodiscard]] std::vector<std::string> watched_groups() const;

@@ -107,6 +107,10 @@ public:
     return attempts_;
   }
   [[nodiscard]] group_counts counts() const;
+  /// When each died.
+  [[nodiscard]] const std::map<message_offset, wall_time>& deaths() const noexcept {
+    return dead_letters_;
+  }
   [[nodiscard]] std::uint64_t dead_held() const noexcept { return dead_letters_.size(); }
   [[nodiscard]] std::vector<offset_range> dead_letter_ranges() const;
   [[nodiscard]] bool holds_letter(message_offset offset) const {

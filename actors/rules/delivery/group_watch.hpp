@@ -129,6 +129,8 @@ public:
   }
   [[nodiscard]] bool is_growing() const noexcept { return growing_; }
   [[nodiscard]] std::uint64_t more() const noexcept { return more_; }
+  /// At the last look.
+  [[nodiscard]] std::uint64_t held() const noexcept { return seen_ + more_; }
 
 private:
   std::uint64_t most_;

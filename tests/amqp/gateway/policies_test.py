@@ -15,10 +15,10 @@ from typing import Any
 import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from clients import (Channel, amqp_node, bodies_of, confirming, connect, letters_of, next_message, ready_in,  # noqa: E402
+from clients import (Channel, bodies_of, confirming, connect, letters_of, next_message, ready_in,  # noqa: E402
                      refused, topics_of)
 from support.checks import must, say, until  # noqa: E402
-from support.programs import Node, parse_bin  # noqa: E402
+from support.programs import Node, ask_http, parse_bin  # noqa: E402
 
 TO_NOWHERE = {"dead-letter-exchange": "missing"}
 
@@ -130,6 +130,20 @@ def no_queue_takes_over_a_topic_to_discard_it(node: Node, channel: Channel) -> N
     set_policy(node, "mine", {"max-length": 1, "overflow": "reject-publish"})
     channel.queue_declare("mine")
     must("a limit that refuses takes it over whole", bodies_of(channel, "mine") == list("123"))
+
+
+def a_retry_queue_is_no_failure(node: Node, channel: Channel) -> None:
+    def metrics() -> list[str]:
+        return [line for line in ask_http(node.http, "/metrics")[1].splitlines() if 'topic="retry"' in line]
+    channel.queue_declare("retried")
+    channel.queue_declare("retry", arguments={"x-dead-letter-exchange": "", "x-dead-letter-routing-key": "retried"})
+    for expiration in "1", "600000":
+        channel.basic_publish("", "retry", "x", pika.BasicProperties(expiration=expiration))
+    next_message(channel, "retried")
+    until("the other one waits", lambda: any('state="ready"} 1' in line for line in metrics()))
+    late = [line for line in metrics() if "oldest_timestamp" in line or ("dead_letters_total" in line and line[-2:] != " 0")]
+    must("no metric tells of a failure", not late, late)
+    must("nor does an alarm", "dead-letters-growing (retry" not in node.log.read_text())
 
 
 def letters_outlast_a_lost_record(node: Node, channel: Channel) -> None:
@@ -269,7 +283,8 @@ def earlier_rejections_are_not_forwarded(node: Node, channel: Channel) -> None:
 def main() -> None:
     binaries = parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-amqp-") as folder, \
-            amqp_node(binaries, pathlib.Path(folder), "--partitions.retention-interval=200ms") as node:
+            Node.within(binaries, pathlib.Path(folder), "--partitions.retention-interval=200ms",
+                        listeners=["amqp", "http"]) as node:
         for scene in (
             owed_letters_outlast_an_outranked_policy,
             only_owed_letters_keep_a_queue,
@@ -284,7 +299,7 @@ def main() -> None:
             a_policy_with_a_key_of_another_type_is_passed_over,
             a_policy_can_make_a_queue_keep_more,
             a_queue_in_memory_follows_its_policy_at_once,
-            earlier_rejections_are_not_forwarded,
+            earlier_rejections_are_not_forwarded, a_retry_queue_is_no_failure,
         ):
             scene(node, confirming(connect(node.amqp)))
             say(scene.__name__.replace("_", " "))
