@@ -313,7 +313,7 @@ auto partition_leader_state::messages_of_people() {
         return by<void>(served_.groups(now()), &group_desk::set, group, change);
       },
       [this](atom::seek, text group, const seek_target& target) {
-        return by<seek_result>(served_.groups(now()), &group_desk::seek, group, target);
+        return fetches_.seek(group, target);
       },
       [this](atom::purge, const purge_wish& wish) {
         drops_.purge_requested(wish);

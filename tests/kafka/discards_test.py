@@ -4,6 +4,7 @@
 Example: tests/kafka/discards_test.py --bin build/release/apps
 """
 import contextlib
+import pathlib
 import sys
 from typing import Any
 
@@ -176,6 +177,26 @@ def acknowledged_messages_do_not_return_through_kafka(node: Node) -> None:
     must("the log says why", "has acknowledged 30 messages" in (node.work / "node.log").read_text())
 
 
+def a_kafka_group_seeks_by_the_timestamps_of_records(node: Node) -> None:
+    node.waybill.call("topic", "create", "copied")
+    first = 1_767_225_600_000  # 2026-01-01T00:00Z
+    brokers.produce(node.kafka, "copied", [{"value": "v", "timestamp": first + hour * 3_600_000} for hour in range(10)])
+    node.waybill.call("group", "set", "copied", "billing", "--kind", "offsets")
+    for time, offset in ("2026-01-01T06:00Z", 6), ("2026-01-02T00:00Z", 10), ("2026-01-01T01:30Z", 2):
+        [sought] = node.waybill.objects("group", "seek", "copied", "billing", time)
+        must("it is at the first record of that time", sought["partitions"][0]["offset"] == offset, (time, sought))
+
+
+def a_group_that_moves_by_the_manual_misses_nothing(node: Node) -> None:
+    page = (pathlib.Path(__file__).resolve().parents[2] / "docs" / "moving-from-kafka.md").read_text()
+    for line in page.split("```sh\n")[1].split("```")[0].strip().splitlines():
+        node.waybill.call(*line.split()[1:])
+    brokers.produce(node.kafka, "orders", [{"value": each, "partition": at % 3} for at, each in enumerate(BACKLOG)])
+    with contextlib.closing(brokers.consumer(node.kafka, "billing", {"auto.offset.reset": "latest"})) as member:
+        member.subscribe(["orders"])
+        must("it gets what came before it", {each.value().decode() for each in brokers.take(member, len(BACKLOG))} == {*BACKLOG})
+
+
 def main() -> None:
     with brokers.kafka_node(parse_bin(__doc__), "--delivery.timed-max=40", "--kafka.rebalance-delay=0ms") as node:
         brokers.run_cases(node, a_consumer_that_starts_at_the_end_leaves_the_backlog,
@@ -184,8 +205,8 @@ def main() -> None:
                           deleted_records_come_back_for_stopped_groups,
                           purged_records_are_not_fetched, keeping_covers_unread_records, so_does_keeping_for_longer,
                           a_purged_delayed_message_holds_nobody_up, settled_delayed_messages_leave_room_for_others,
-                          an_idle_group_outlasts_a_restart_of_its_member,
-                          acknowledged_messages_do_not_return_through_kafka)
+                          an_idle_group_outlasts_a_restart_of_its_member, a_kafka_group_seeks_by_the_timestamps_of_records,
+                          acknowledged_messages_do_not_return_through_kafka, a_group_that_moves_by_the_manual_misses_nothing)
 
 
 if __name__ == "__main__":

@@ -50,15 +50,38 @@ caf::result<fetch_result> fetch_host::fetch(const fetch_request& request) {
 }
 
 caf::result<found_offset> fetch_host::find(const offset_query& query) {
+  return answer_surely<found_offset>(
+      scope_.self, [&](const answer_to<found_offset>& answer) { find_offset(query, answer); });
+}
+
+caf::result<seek_result> fetch_host::seek(const std::string& group, const seek_target& target) {
+  return answer_surely<seek_result>(scope_.self, [&](const answer_to<seek_result>& answer) {
+    const auto& lead = served_.lead();
+    const auto policy = lead.refusal() ? std::nullopt : lead.state().groups().policy_of(group);
+    if (target.where != seek_target::kind::time || !policy || policy->kind != group_kind::offsets)
+      return served_.groups(scope_.now()).seek(group, target, answer);
+    const offset_query query{.what = offset_query::kind::time,
+                             .timestamp = target.at.time_since_epoch().count(),
+                             .ignores_times = true};
+    find_offset(query, [this, group, target, answer](const result<found_offset>& found) {
+      if (const auto why = found ? served_.lead().refusal() : found.error())
+        return answer(*why);
+      auto exact = target;
+      exact.where = seek_target::kind::offset;
+      exact.offset = found->offset.value_or(served_.fetches(scope_.now()).high_watermark());
+      served_.groups(scope_.now()).seek(group, exact, answer);
+    });
+  });
+}
+
+void fetch_host::find_offset(const offset_query& query, const answer_to<found_offset>& answer) {
   const auto search = [this](time_search request, answer_to<found_offset> then) {
     when_answered<found_offset>(scope_.self->request(scope_.reader(role::onlooker),
                                                      scope_.patience(), atom::find_v,
                                                      scope_.partition, std::move(request)),
                                 std::move(then));
   };
-  return answer_surely<found_offset>(scope_.self, [&](const answer_to<found_offset>& answer) {
-    served_.fetches(scope_.now()).find(query, search, answer);
-  });
+  served_.fetches(scope_.now()).find(query, search, answer);
 }
 
 } // namespace waybill

@@ -17,8 +17,11 @@ public:
 
   [[nodiscard]] caf::result<fetch_result> fetch(const fetch_request& request);
   [[nodiscard]] caf::result<found_offset> find(const offset_query& query);
+  /// To a time, one of Kafka's groups seeks by the records' timestamps, as its own clients do.
+  [[nodiscard]] caf::result<seek_result> seek(const std::string& group, const seek_target& target);
 
 private:
+  void find_offset(const offset_query& query, const answer_to<found_offset>& answer);
   /// Called at each look at the topic's retention, and when that is turned off.
   void endangered(message_offset /*below*/) override;
   void read(message_offset from, std::uint64_t bytes_max, host_answer<entry_list> then) const;

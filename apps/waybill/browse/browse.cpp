@@ -88,7 +88,7 @@ public:
     if (what.from == browse_options::start::offset)
       check_offset(depot.describe_topic(s_.what), s_.from);
     if (what.from == browse_options::start::time)
-      c_.err.note("From " + told_time(what.at) + " on.");
+      c_.err.note("From " + told_time(what.at) + " on. The time of arrival counts.");
     depot.browse(s_.what, what, [this](const browsed_message& m) { return take(m); });
     flush();
     if (omitted_ > 0)

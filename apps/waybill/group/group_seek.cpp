@@ -36,12 +36,16 @@ void ask_before_seek(client& depot, const seek_settings& s, const group_info& gr
 }
 
 /// How an ambiguous target was understood; empty: the target is plain.
-std::string sought_time_text(const seek_to& target) {
-  return target.where == seek_to::kind::time ? "From " + told_time(target.at) + " on.\n" : "";
+std::string sought_time_text(const group_info& group, const seek_to& target) {
+  if (target.where != seek_to::kind::time)
+    return {};
+  return "From " + told_time(target.at) + " on. " +
+         (group.policy.kind == group_kind::offsets ? "The records' timestamps count.\n"
+                                                   : "The time of arrival counts.\n");
 }
 
-std::string sought_text(const seek_settings& s, const seek_to& target, const seek_effects& all,
-                        const std::string& back) {
+std::string sought_text(const seek_settings& s, const std::string& time_text,
+                        const seek_effects& all, const std::string& back) {
   table t{{{"PARTITION", align::right},
            {"OFFSET", align::right},
            {"SKIPPED", align::right},
@@ -51,8 +55,7 @@ std::string sought_text(const seek_settings& s, const seek_to& target, const see
            grouped(done.reopened)});
   const auto skipped = counted(all.skipped, "message");
   const auto again = counted(all.reopened, "message");
-  return t.text() + "\n" + sought_time_text(target) + "Group " + s.group + " of topic " + s.topic +
-         ": " +
+  return t.text() + "\n" + time_text + "Group " + s.group + " of topic " + s.topic + ": " +
          (s.dry_run ? skipped + " would be skipped, " + again +
                           " would be delivered again; nothing was changed."
                     : skipped + " skipped, " + again + " to be delivered again.") +
@@ -70,7 +73,7 @@ status seek_group(context& c, const seek_settings& s) {
   const auto all = seek_all(depot, s, group, target);
   const auto settled = count_settled_by_all(topic, group, all);
   answer(c, sought_json(s, target, all, settled),
-         sought_text(s, target, all, way_back_text(depot, s, all)) +
+         sought_text(s, sought_time_text(group, target), all, way_back_text(depot, s, all)) +
              (settled == 0 ? "" : settled_by_all_text(topic, settled) + "\n"));
   return status::done;
 }
@@ -108,9 +111,9 @@ Messages after the position are delivered again, even if they were acknowledged.
 not. Messages that every group has acknowledged come back as far as the topic's --history and --keep
 reach: `waybill topic describe` shows that.
 
-A TIME selects the first message that the node received at or after that time. It is local time
-unless it ends in Z or a UTC offset, and must not be in the future. A plain number is an offset:
-2026-01-31 is a date, but 20260131 is not.
+A TIME selects the first message that the node received at or after that time, and for a Kafka group
+the first record with such a timestamp. It is local time unless it ends in Z or a UTC offset, and
+must not be in the future. A plain number is an offset: 2026-01-31 is a date, but 20260131 is not.
 Examples: waybill group seek orders billing latest --dry-run
           waybill group seek orders billing 2026-01-31T12:00:00Z
           waybill group seek orders billing 1700 --partition 2)";
