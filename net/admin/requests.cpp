@@ -142,7 +142,7 @@ argument_list create_topic_arguments(topic_request& r) {
                  .by_default("replicated"),
              argument{"partitioner", text,
                       "Keys are hashed by murmur2, as in Kafka's Java client. fnv1a is only for a "
-                      "topic that stands in for an older one with that hash"}
+                      "topic that replaces an older one with that hash"}
                  .parsed_by(choice_parser(r.partitioner, partitioner_names), "fnv1a or murmur2")
                  .as_option("--partitioner", "HASH")} +
          common_topic_arguments(r);

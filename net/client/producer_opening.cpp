@@ -398,7 +398,8 @@ void producer::impl::settle_failed(const batch_handle& b, failure why, bool is_a
   b->compressed.reset();
   release(*b);
   changed_.notify_all();
-  if (is_alarm && !options_.ends_at_failure) { // such a caller keeps its messages
+  const bool is_rerouted = options_.follows_growth && why.code == ec::partitions_changed;
+  if (is_alarm && !options_.ends_at_failure && !is_rerouted) { // such callers keep their messages
     core_->log("gave up on " + std::to_string(b->messages.size()) + " message(s) to " +
                partition_text(topic_, b->partition) + " (" + std::string{to_string(why.code)} +
                "): " + why.detail);

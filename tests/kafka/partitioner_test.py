@@ -29,7 +29,7 @@ def publish_with_commands(node: Node) -> None:
     call("publish", "orders", "--key-field", "1", lines=lines_for("native"))
     call("publish", "orders", "--key-field", "1", "--producer", "file", lines=lines_for("numbered"))
     for route in "copied", "redriven":  # from topics with as many partitions, but the other partitioner
-        call("topic", "create", route, "--partitions", str(PARTITIONS))
+        call("topic", "create", route, "--partitions", str(PARTITIONS), "--partitioner", "fnv1a")
         call("publish", route, "--key-field", "1", lines=lines_for(route))
     call("copy", "copied", "orders")
     call("group", "set", "redriven", "picky", "--max-length", "0", "--overflow", "dead-letter")

@@ -62,7 +62,7 @@ TEST_CASE("dead letters go to another topic, by their keys, with where they came
     const auto was = from.at({m->partition(), m->offset().value});
     CHECK(m->key() == "order-" + std::to_string(was));
     CHECK(m->body() == "body " + std::to_string(was));
-    CHECK(m->partition() == partition_of_key(m->key(), 2));
+    CHECK(m->partition() == partition_of_key(m->key(), 2, key_partitioner::murmur2));
     const auto id = message_id("orders", 0, message_offset{was});
     const headers wanted{{"waybill-original-id", id},
                          {"waybill-redrives", "1"},

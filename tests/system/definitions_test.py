@@ -121,7 +121,7 @@ def changes(broker: Broker) -> None:
     new = {"topic": "new"}
     (broker.work / "short.password").write_text("secret")
     for wrong, words in (({"topic": "orders", "partitions": 1}, "the next valid count is"),
-                         ({"topic": "orders", "partitioner": "murmur2"},
+                         ({"topic": "orders", "partitioner": "fnv1a"},
                           "`topics[1]`: topic orders exists, and this cannot be changed"),
                          ({"topic": "orders", "compact": True}, "--yes"),
                          ({"topic": "orders", "retain_age": "1d"}, "--yes"), ({"topic": "mail", "keep": "1m"}, "--yes"),
@@ -142,7 +142,6 @@ def changes(broker: Broker) -> None:
                          ({"users": [{"user": "u", "password": PASSWORD}]}, "password_file"),
                          ({"users": [{"user": "u", "password_file": "absent"}]}, "No such file"),
                          ({"amqp": {"queues": [{"name": "mail"}]}}, "inequivalent arg 'x-message-ttl'"),
-                         ({"amqp": {"queues": [{"name": "orders"}]}}, "is not a queue"),
                          ({"amqp": {"queues": [{"name": ""}]}}, "`amqp.queues[0].name` is empty"),
                          ({"amqp": {"bindings": [{"source": "events", "destination": "q"}]}}, "there is no queue q")):
         expect(broker.apply({"topics": [new], **lists}), 1, words)

@@ -14,7 +14,7 @@ sys.dont_write_bytecode = True
 from release_samples import channel_to  # noqa: E402
 from support.checks import must, until  # noqa: E402
 from support.cluster import work_folder  # noqa: E402
-from support.kafka_brokers import refusal, run_cases  # noqa: E402
+from support.kafka_brokers import produce, read_partition, refusal, run_cases  # noqa: E402
 from support.programs import Node, in_one_line, parse_bin  # noqa: E402
 
 BINARIES = parse_bin(__doc__)
@@ -97,7 +97,42 @@ def a_named_producer_resumes(node: Node) -> None:
     publish(node, "named", 0, 40, "--producer=import")
     grow(node, "named", 4)
     publish(node, "named", 0, 80, "--producer=import")
-    must_have(node, "named", 80)
+    must("its new lines use the new count", describe(node, "named")["partitions"][3]["next_offset"])
+    with node.waybill.begin("publish", "named", "--key-field=1", "--producer=import", stdin=subprocess.PIPE, text=True) as writer:
+        print(*lines(0, 120), sep="\n", file=writer.stdin, flush=True)
+        until("it runs", lambda: sum(each["next_offset"] for each in describe(node, "named")["partitions"]) == 120)
+        grow(node, "named", 8)
+        writer.communicate("\n".join(lines(120, 160)) + "\n")
+    must("a running one follows too", writer.returncode == 0)
+    must("to the new partitions", any(each["next_offset"] for each in describe(node, "named")["partitions"][4:]))
+    must("without an alarm", "producer-gave-up" not in node.log.read_text())
+    publish(node, "named", 160, 180)
+    publish(node, "named", 0, 160, "--producer=import")
+    must_have(node, "named", 180)
+    node.waybill.call("topic", "release-producer", "named", "import", "--yes")
+    grow(node, "named", 16)
+    publish(node, "named", 0, 160, "--producer=import")
+    must("a released name begins anew", sum(each["next_offset"] for each in describe(node, "named")["partitions"]) == 340)
+
+
+def a_compacted_topic_grows_only_while_empty(node: Node) -> None:
+    node.waybill.call("topic", "create", "prices", "--compact")
+    grow(node, "prices", 2)
+    publish(node, "prices", 0, 1)
+    status, said = node.waybill.try_call("topic", "set", "prices", "--partitions=4")
+    must("it is refused", status != 0 and "keep their old values" in in_one_line(said), said)
+
+
+def a_copy_keeps_the_partitions_of_a_grown_source(node: Node) -> None:
+    def places(topic: str) -> list[list[bytes]]:
+        return [[each.key() for each in read_partition(node.kafka, topic, number)] for number in range(4)]
+    create(node, "grown")
+    grow(node, "grown", 4)
+    node.waybill.call("topic", "create", "mirror", "--like=grown")
+    for first in 0, 40:  # librdkafka has a hash of its own
+        produce(node.kafka, "grown", [{"key": f"key-{each}", "value": "x"} for each in range(first, first + 40)])
+        node.waybill.call("copy", "grown", "mirror")
+    must("each key is where it was", places("mirror") == places("grown"))
 
 
 def a_repeated_request_gets_its_receipts(node: Node) -> None:
@@ -126,7 +161,7 @@ def an_outbox_follows(node: Node) -> None:
 
 
 def a_copy_resumes_when_both_sides_have_grown(node: Node) -> None:
-    create(node, "source", "--partitioner=murmur2")
+    create(node, "source", "--partitioner=fnv1a")
     node.waybill.call("topic", "create", "target", "--like=source")
     publish(node, "source", 0, 40)
     status, said = node.waybill.try_call("copy", "source", "target")
@@ -173,4 +208,5 @@ def backups_and_standbys_follow(node: Node) -> None:
 with work_folder() as work, Node.within(BINARIES, work, listeners=["kafka", "amqp", "http"]) as single:
     run_cases(single, a_wrong_count_is_refused, an_ordered_group_waits_for_the_parent, a_named_producer_resumes,
               a_repeated_request_gets_its_receipts, an_outbox_follows, a_copy_resumes_when_both_sides_have_grown,
+              a_compacted_topic_grows_only_while_empty, a_copy_keeps_the_partitions_of_a_grown_source,
               browsing_follows, backups_and_standbys_follow)

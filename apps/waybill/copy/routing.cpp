@@ -17,7 +17,7 @@ std::optional<wall_time> time_if_set(wall_time at) {
 
 /// Kafka's clients choose partitions themselves, by hashes that differ.
 bool is_kafka_record(const browsed_message& m) {
-  message_view view{m.key, {}, m.body};
+  waybill::message_view view{m.key, {}, m.body};
   view.headers.assign(m.headers.begin(), m.headers.end());
   return kafka::find_header(view).has_value();
 }

@@ -16,6 +16,20 @@ sent_as way_of(batch_number number) {
 
 } // namespace
 
+std::string sent_another_way(sent_as earlier) {
+  switch (earlier) {
+  case sent_as::lines:
+    return "This producer sent its earlier lines without --csv: omit that option, or use another "
+           "name.";
+  case sent_as::text:
+    return "This producer sent its earlier lines without byte-order marks and carriage returns: "
+           "omit --raw and --csv and give it the same input, or use another name.";
+  case sent_as::records:
+    break;
+  }
+  return "This producer sent CSV records before: use --csv again, or use another name.";
+}
+
 batch_numbers::batch_numbers(sent_as how, std::span<const last_batch> last)
     : how_{how}, text_from_{how == sent_as::text ? mark : 0} {
   for (const auto& each : last) {

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 
 namespace waybill::cli {
 
@@ -18,6 +19,9 @@ enum class sent_as : std::uint8_t {
   text,  ///< without byte-order marks and carriage returns
   records
 };
+
+/// The error text for a run that sends its lines another way than earlier runs.
+[[nodiscard]] std::string sent_another_way(sent_as earlier);
 
 class batch_numbers {
 public:

@@ -115,21 +115,6 @@ failure no_leader(std::uint32_t partition) {
               " had no leader when this run began: `waybill topic describe` says why"};
 }
 
-/// The error text for a run that sends its lines another way than earlier runs.
-std::string sent_another_way(sent_as earlier) {
-  switch (earlier) {
-  case sent_as::lines:
-    return "This producer sent its earlier lines without --csv: omit that option, or use another "
-           "name.";
-  case sent_as::text:
-    return "This producer sent its earlier lines without byte-order marks and carriage returns: "
-           "omit --raw and --csv and give it the same input, or use another name.";
-  case sent_as::records:
-    break;
-  }
-  return "This producer sent CSV records before: use --csv again, or use another name.";
-}
-
 } // namespace
 
 /// A partition has one batch under way. While a batch is compared, nothing new is sent.

@@ -5,7 +5,7 @@ from oracle import IDLE, Topic
 from steps import Choice, Hint, step
 from steps.consuming import consume
 from steps.publishing import publish
-from world import World
+from world import MISSING, World
 
 PARTITIONS_MAX = 12
 EAGER = ["--kafka-config=max.compaction.lag.ms=1", "--kafka-config=delete.retention.ms=0"]
@@ -17,7 +17,9 @@ def grow(world: World, topic: Topic, factor: int = 2, breaks_order: bool = False
     count = topic.partitions + 1 if breaks_order else topic.partitions * factor
     if topic.kind or count > PARTITIONS_MAX or world.doubts_settings():
         return False
-    if not world.command("topic", "set", topic.name, "--partitions", count, "--grace=1s", *["--break-order"] * breaks_order):
+    refusals = [*MISSING, *["rejected"] * topic.is_compacted]  # unless it is empty
+    if not world.command("topic", "set", topic.name, "--partitions", count, "--grace=1s", *["--break-order"] * breaks_order,
+                         refusals=refusals):
         return False
     topic.grow(count)
     return True
