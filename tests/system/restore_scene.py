@@ -88,6 +88,18 @@ class Scene:
         finally:
             node.kill_if_alive()
 
+    @contextlib.contextmanager
+    def without_gaps(self) -> Iterator[None]:
+        """Meanwhile the source has the default settings, and so deletes no settled entry before a backup has read it."""
+        forgetful = self.node.command
+        self.node.stop()
+        self.node.command = [word for word in forgetful if word not in FORGETFUL]
+        self.node.start()
+        yield
+        self.node.stop()
+        self.node.command = forgetful
+        self.node.start()
+
     def node_refuses(self, directory: pathlib.Path, words: str) -> None:
         status, said = programs.try_run(*programs.Node(self.binaries, directory, self.spare_port,
                                                        self.work / "spare.log").command)

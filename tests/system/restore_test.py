@@ -153,7 +153,8 @@ def main() -> None:
     with a_scene(__doc__) as scene:
         everything_comes_back(scene)
         killed_at_every_step(scene)
-        a_deleted_topic_comes_back(scene)
+        with scene.without_gaps():
+            a_deleted_topic_comes_back(scene)
         transfers_without_their_batch_are_named(scene)
         no_restore_ends_in_a_gap(scene)
         a_faulty_file_is_left_out(scene)
