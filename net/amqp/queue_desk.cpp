@@ -5,6 +5,7 @@
 #include "actors/coordination/cluster_records.hpp"
 #include "net/amqp/queue_settings.hpp"
 #include "storage/amqp/arguments.hpp"
+#include "storage/model/namesakes.hpp"
 
 namespace waybill::amqp {
 
@@ -223,6 +224,8 @@ task<result<topic_id>> queue_desk::fitting_topic(queue_record wish) {
 task<result<queue_ptr>> queue_desk::create(queue_record wish, topic_maker maker) {
   wish.id = catalog::draw_id();
   wish.topic = topic_of(wish.vhost, wish.name);
+  if (requested_name_of(wish.topic) != wish.topic) // it could take over another queue's topic
+    co_return failure{ec::bad_name, "the end of the name of " + named(wish) + " is reserved"};
   wish.needs_sharing = bridge_.node().has_version(cluster_version_0_4);
   if (wish.in_memory && !node_tag_in(wish.name).empty())
     co_return co_await create_generated(wish);

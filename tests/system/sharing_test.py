@@ -87,6 +87,23 @@ def the_topic_comes_first(node):
         must("it comes back from the trash", channel.basic_get("mail", auto_ack=True)[2] == b"again")
 
 
+def no_suffix_reaches_another_name(node):
+    status, said = node.waybill.try_call("amqp", "declare", "queue", "mail.waybill-queue")
+    must("no queue takes over a second topic", status != 0 and "reserved" in said, said)
+    node.waybill.call("user", "add", "neighbour", "--manage", "orders.*", "--manage", "*-queue")
+    for topic in "orders.waybill-kafka", "mail.waybill-queue":
+        must("no wildcard stands for a suffix", node.waybill.try_call("user", "may", "neighbour", "manage", topic)[0] == 1)
+    fill_queue(node, "bills")
+    create_topic(node.kafka, "bills")
+    for topic in "bills.waybill-kafka", "bills":
+        node.waybill.call("topic", "delete", topic, "--yes")
+    with channel_to(node.amqp) as channel:
+        channel.queue_delete("bills")
+    create_topic(node.kafka, "bills")
+    status, said = node.waybill.try_call("trash", "restore", "bills.waybill-kafka")
+    must("no restore takes the name of Kafka's present topic", status != 0 and "another topic" in in_one_line(said), said)
+
+
 def definitions_have_both(node):
     file = node.work / "definitions.json"
     fill_queue(node, "orders")
@@ -116,5 +133,5 @@ def an_upgrade_shares_what_was_read(work):
 with work_folder() as folder:
     with Node.within(BINARIES, folder, "--kafka.rebalance-delay=10ms", listeners=["kafka", "amqp"]) as single:
         run_cases(single, a_queue_is_hidden, an_operator_shares_it, the_queue_comes_first, the_topic_comes_first,
-                  definitions_have_both)
+                  definitions_have_both, no_suffix_reaches_another_name)
     an_upgrade_shares_what_was_read(folder)

@@ -84,6 +84,7 @@ public:
   [[nodiscard]] topic_settings settings_of(const topic_record& record) const;
   [[nodiscard]] topic_traits traits_of(const std::string& name, const topic_record& record) const;
   [[nodiscard]] retention_settings leaders_retention(const topic& t) const;
+  [[nodiscard]] bool is_private_queue(const std::string& name) const;
   /// These two leave out the trash.
   [[nodiscard]] std::uint64_t topics_in_all() const { return topics_.size() - in_trash_.size(); }
   [[nodiscard]] std::uint64_t partitions_in_all() const { return partitions_in_all_; }
@@ -104,7 +105,6 @@ private:
   void rename(topic& t, const std::string& name, const topic_record& record);
   void read_partitions(topic& t);
   void tell_leaders(const topic& t) const;
-  [[nodiscard]] bool is_private_queue(const std::string& name) const;
   /// After a change of the topic with that name, or of its queue.
   void update_kafka_name(const std::string& name) const;
   void set_record(topic& t, topic_record record);

@@ -2,6 +2,7 @@
 #include "actors/partition/supervising/topic_trash.hpp"
 
 #include "actors/partition/supervising/supervisor_state.hpp"
+#include "storage/model/namesakes.hpp"
 
 #include <algorithm>
 
@@ -202,7 +203,11 @@ void topic_trash::refuse_missing(const deleted_topic_request& request,
 void topic_trash::restore(const topic_ptr& deleted, const deleted_topic_request& request,
                           const answer_to<void>& answer) {
   const auto to = request.to.empty() ? request.topic : request.to;
-  if (auto why = all_.desk.check_room(to, static_cast<std::uint32_t>(deleted->partitions.size()))) {
+  auto why = all_.desk.check_room(to, static_cast<std::uint32_t>(deleted->partitions.size()));
+  if (const std::string plain{kafka_name_of(to)};
+      !why && all_.topics.all().contains(plain) && !all_.topics.is_private_queue(plain))
+    why = {ec::topic_exists, "Kafka's clients have another topic \"" + plain + "\" now"};
+  if (why) {
     if (why->code == ec::topic_exists)
       why->detail += ": give the deleted one another name with --to";
     return answer(*why);

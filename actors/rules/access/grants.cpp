@@ -22,8 +22,10 @@ bool is_name_pattern(std::string text) {
 }
 
 bool is_over(const grant& given, std::string_view topic) {
+  // No wildcard stands for a suffix, or `orders.*` would cover a second topic of `orders`.
+  const bool names_suffix = requested_name_of(given.topic) != given.topic;
   // A deleted topic is reached by the name that it had, so that the grants for that name apply.
-  return (matches(given.topic, topic) || matches(given.topic, requested_name_of(topic))) &&
+  return matches(given.topic, names_suffix ? topic : requested_name_of(topic)) &&
          !is_trash_topic_name(topic) &&
          (!topic.starts_with(own_topics) || given.topic.starts_with(own_topics));
 }
