@@ -13,6 +13,7 @@
 #include "storage/model/transactions.hpp"
 #include "storage/model/trash.hpp"
 #include "storage/model/types.hpp"
+#include "storage/model/versioned_record.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -495,12 +496,5 @@ struct partition_snapshot {
   space_snapshot space{}; ///< only in a checkpoint
   friend bool operator==(const partition_snapshot&, const partition_snapshot&) = default;
 };
-
-/// A record of the cluster's facts. Version 0: there is none.
-struct versioned_record {
-  std::uint64_t version = 0;
-  std::string value;
-};
-using versioned_list = std::vector<std::pair<std::string, versioned_record>>;
 
 } // namespace waybill
