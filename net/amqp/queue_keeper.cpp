@@ -62,6 +62,8 @@ void queue_keeper::note_forwarding(const queue_record& queue) const {
 }
 
 void queue_keeper::changed(const queue_ptr& queue) {
+  if (const auto held = queue->in_memory ? queues_.memory().find(*queue) : nullptr)
+    held->update(queue); // a policy holds once the view has it
   if (queue->stage != queue_stage::deleting)
     note_forwarding(*queue);
   auto& of = charges_[queue->topic];

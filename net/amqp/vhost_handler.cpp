@@ -192,8 +192,7 @@ task<result<void>> vhost_handler::record_before_exchanges(policy_record changed)
 }
 
 task<> vhost_handler::await_applied(std::string vhost) {
-  queues_.tick(); // for this node's queues in memory
-  const auto is_behind = [this](const queue_ptr& each) {
+  const auto is_behind = [](const queue_ptr& each) {
     return each->stage == queue_stage::ready && !each->in_memory &&
            each->applied != applied_mark(*each);
   };

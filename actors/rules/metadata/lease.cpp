@@ -231,7 +231,7 @@ void lease::grant(const std::string& node, peer& to, milliseconds now) {
   std::erase_if(to.required, [&to](const auto& each) {
     return change_in(to.last.has, each.first) >= each.second;
   });
-  if (!to.required.empty() || !cluster_.voters.contains(node))
+  if (has_resigned_ || !to.required.empty() || !cluster_.voters.contains(node))
     return;
   to.granted_at = to.last.sent_at;
   to.granted_until = now + options_.duration;
@@ -253,7 +253,8 @@ void lease::receive(const lease_message& message, milliseconds now) {
   const auto before = std::exchange(from.last, message);
   if (before.process != message.process)
     from.granted_at = {};
-  from.has_resigned = message.has_resigned && message.process == from.listed_as;
+  from.has_resigned =
+      message.has_resigned && message.process == from.listed_as && message.to == options_.process;
   const auto own = change_in(message.has, options_.process);
   from.is_away = from.is_away && own <= change_in(before.has, options_.process);
   from.reached = std::max(from.reached, own);
@@ -297,11 +298,11 @@ lease_message lease::message_for(const std::string& node, milliseconds now) {
   for (const auto& [other, each] : peers_)
     if (other != node && each.barred > each.reached && !open_.empty())
       message.bars[other] = each.barred;
-  for (const auto& [other, number] : to.last.bars) {
-    const auto& of = peers_.at(other);
-    const auto has = change_in(of.last.has, to.last.process);
-    message.reports[other] = {number, has, std::max(of.granted_until - now, milliseconds{})};
-  }
+  for (const auto& [other, of] : peers_)
+    if (to.last.bars.contains(other) || (has_resigned_ && other != node))
+      message.reports[other] = {change_in(to.last.bars, other),
+                                change_in(of.last.has, to.last.process),
+                                std::max(of.granted_until - now, milliseconds{})};
   WAYBILL_ASSERT(!message.bars.contains(options_.node));
   return message;
 }

@@ -40,7 +40,7 @@ struct lease_message {
   change_numbers wanted{};   ///< the receiver should have these
   change_numbers has{};
   std::map<std::string, change_number> bars{}; ///< by node
-  std::map<std::string, bar_report> reports{}; ///< on the receiver's `bars`
+  std::map<std::string, bar_report> reports{}; ///< on the receiver's `bars`; all, when it resigns
   bool wants_answer = false;
   bool has_resigned = false;
 };
