@@ -97,7 +97,7 @@ void login_desk::judge_again(const attempt& what) {
   if (admit_at_once(what, verdict))
     return;
   if (!users_.is_up_to_date())
-    return what.then(put_off(node_outdated().detail));
+    return what.then(login_refused{node_outdated(), node_outdated().detail, false});
   if (!users_.knows_users())
     return what.then(put_off("this node has not loaded the users yet, because it cannot reach the "
                              "coordinator; try again"));

@@ -125,16 +125,17 @@ struct user_store::impl : std::enable_shared_from_this<impl> {
     return failure{ec::overloaded, "the user is being changed by another request; try again"};
   }
 
-  /// Later changes do not wait for it, so a silent node delays each by one lease at most.
+  /// Later changes do not wait for it, so a silent node delays each by one lease at most. A refusal
+  /// waits too: it may say that an earlier try has made the change.
   template <class T>
   void answer_everywhere(result<T> made, const std::function<void(result<T>)>& then) {
-    if (!made || is_stopped)
+    if (is_stopped || (!made && retry_can_help(made.error().code)))
       return then(std::move(made));
-    metadata->ask({request_kind::propagate},
-                  [whose = weak_from_this(), made, then](const result<versioned_record>& held) {
-                    if (const auto self = whose.lock())
-                      self->answers.run([made, then, held] { then(held ? made : held.error()); });
-                  });
+    metadata->ask({request_kind::propagate}, [whose = weak_from_this(), made,
+                                              then](const result<versioned_record>& held) {
+      if (const auto self = whose.lock())
+        self->answers.run([made, then, held] { then(held || !made ? made : held.error()); });
+    });
   }
 
   result<user> change(const user_change& what, const secret& token) {

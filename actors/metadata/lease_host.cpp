@@ -50,14 +50,15 @@ failure change_not_confirmed(std::vector<std::string> nodes, const std::string& 
   std::string names;
   for (const auto& each : nodes)
     names += (names.empty() ? "" : ", ") + each;
-  return perhaps_applied(
-      {ec::timed_out,
-       "the change is stored, but " +
-           (nodes.empty() ? "node " + own +
-                                " lost ZooKeeper before the other nodes had confirmed it; try again"
-                          : "these nodes do not answer and may still serve without it: " + names +
-                                "; start them, or run `waybill node remove` for those that are "
-                                "gone, and try again")});
+  if (nodes.empty())
+    return {ec::timed_out,
+            "the change is stored, but node " + own +
+                " lost ZooKeeper before the other nodes had confirmed it; try again"};
+  // A client that repeated it by itself would only hear that it is done already.
+  return {ec::in_doubt, "the change is stored, but these nodes do not answer, and may still serve "
+                        "without it: " +
+                            names +
+                            ". Start them, or run `waybill node remove` for those that are gone"};
 }
 
 } // namespace
@@ -155,7 +156,8 @@ void lease_host::report_lease() {
     then(serves ? result<versioned_record>{versioned_record{}} : node_outdated());
   if (serves && outdated_.is_raised())
     outdated_.take_back("the node is up to date, and serves clients again");
-  else if (!serves && !outdated_.is_raised())
+  else if (!serves && until != milliseconds{} &&
+           !outdated_.is_raised()) // not as it starts or stops
     outdated_.raise("node " + node_->node +
                     " reaches neither ZooKeeper nor most other nodes, so its users and AMQP routes "
                     "may be outdated: it serves only its local owner");

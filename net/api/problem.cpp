@@ -47,7 +47,7 @@ const std::map<ec, meaning>& meanings() {
       {ec::rejected, {422, "An interceptor has refused the message"}},
       {ec::extension_failed, {503, "An interceptor has not responded"}},
       {ec::under_way, {409, "The dead letter is being redriven"}},
-      {ec::in_doubt, {409, "It is unknown whether the dead letter has arrived"}},
+      {ec::in_doubt, {409, "The outcome is in doubt"}},
       {ec::already_decided, {409, "The transaction has the opposite outcome"}},
       {ec::queue_full, {429, "The group is full"}},
       {ec::partitions_changed, {503, "The topic has more partitions now"}}};

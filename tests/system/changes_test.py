@@ -21,7 +21,7 @@ import pika
 from support.checks import must, say, until
 from support.cluster import Cluster, work_folder
 from support.network import Namespaces
-from support.programs import ask_http
+from support.programs import ask_http, in_one_line
 from support.zookeeper import ZOOKEEPER
 
 NODES = "123"
@@ -202,6 +202,13 @@ def a_hung_node_serves_no_removed_user(cluster, clients):
         must("the node does not serve it when it wakes", not ways.result(), ways.result())
 
 
+def a_change_without_most_nodes_names_them(cluster):
+    cluster.call("user", "add", "leaving", "--token")
+    cluster.kill("2", "3")
+    status, said = cluster.nodes["1"].waybill.try_call("user", "remove", "leaving", "--yes")
+    must("the removal fails, and says where", status == 1 and "without it: 2, 3." in in_one_line(said), said)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=Path, required=True, help="the build's apps folder")
@@ -230,6 +237,7 @@ def main():
         missing = [key for each in clients for key in each.missing()]
         say(f"{count} pairs were confirmed, and {len(missing)} messages are missing")
         must("no message has missed its binding", count >= options.pairs and not missing, missing[:10])
+        a_change_without_most_nodes_names_them(cluster)
 
 
 if __name__ == "__main__":
