@@ -99,7 +99,9 @@ result<std::string> read_secret_file(const std::filesystem::path& file) {
 result<void> write_file(const std::filesystem::path& file, std::string_view text, readers who,
                         const file_calls& calls) {
   const auto draft = file.string() + ".new";
-  calls.unlink(draft.c_str()); // one that a crash has left may have another mode
+  // One that a crash has left may have another mode.
+  if (calls.unlink(draft.c_str()) != 0 && errno != ENOENT)
+    return cannot("written", file);
   const auto mode = static_cast<mode_t>(who);
   const open_file to{calls.open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode),
                      calls.close};
