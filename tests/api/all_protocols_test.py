@@ -106,14 +106,24 @@ class Case:
 
 
 def new_grant(case: Case) -> None:
-    """The node finds the request waiting when it wakes up, before it has read the changed user."""
+    case.connect(case.followers[0], "--publish", "other")
+    case.publish("before")
+    case.work_through(case.leader)
+    case.set_users("--publish", case.topic)
+    case.publish("after")
+
+
+def new_grant_while_paused(case: Case) -> None:
+    """The node finds the request waiting when it wakes up, before it has read the changed user. Its lease has ended by
+    then, so it may close the connection, but it may not judge by the user that it knew."""
     case.connect(case.followers[0], "--publish", "other")
     case.publish("before")
     with case.paused(case.followers[0]):
         case.work_through(case.leader)
         case.set_users("--publish", case.topic)
-        case.send("after")
-    case.collect("after")
+        case.send("waiting")
+    case.observe("not refused", lambda protocol: case.clients[protocol].outcome() in (CONFIRMED, UNCONFIRMED))
+    case.publish("after")
 
 
 def revoked_grant(case: Case) -> None:
@@ -127,8 +137,6 @@ def revoked_grant(case: Case) -> None:
     case.publish("before")
     case.work_through(case.followers[0])
     case.set_users("--no-publish", case.topic)
-    for client in case.clients.values():  # an open connection learns of the change a moment later
-        until("the revocation takes effect", lambda: client.publish(case.topic, b"probe") != CONFIRMED)
     case.publish("after")
     case.count_stored("stored", "after")
 
@@ -192,6 +200,7 @@ def leader_change(case: Case) -> None:
 
 CASES: list[tuple[Callable[[Case], None], dict[str, Any]]] = [
     (new_grant, {"before": "not_allowed", "after": CONFIRMED}),
+    (new_grant_while_paused, {"before": "not_allowed", "not refused": True, "after": CONFIRMED}),
     (revoked_grant, {"consumer, and in time": ("not_allowed", True), "next attempts": [1],
                      "before": CONFIRMED, "after": "not_allowed", "stored": 0}),
     (quota, {"outcomes, and delayed": ({CONFIRMED}, True)}),

@@ -118,13 +118,15 @@ class Amqp(Driver):
         self.connection.call((60, 20), bytes(2) + short(f"{topic}/{group}") + short("c") + b"\0" + NO_TABLE, (60, 21))
 
     def outcome(self) -> str:
-        self.connection.socket.sendall(self.unsent)
-        self.unsent = b""
         try:
+            self.connection.socket.sendall(self.unsent)
+            self.unsent = b""
             return CONFIRMED if self.connection.next_method()[0] == ACK else UNCONFIRMED
-        except bare_amqp.Refused as why:
+        except (bare_amqp.Refused, ConnectionError) as why:
             self.close()
             self.connect()
+            if isinstance(why, ConnectionError) or "CONNECTION_FORCED" in str(why) or "closed the socket" in str(why):
+                return UNCONFIRMED
             return "not_allowed" if "ACCESS_REFUSED" in str(why) else str(why)
 
     def close(self) -> None:

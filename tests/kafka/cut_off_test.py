@@ -50,11 +50,14 @@ def group_on(node: Node, prefix: str) -> str:
     return next(group for n in itertools.count() if coordinator_of(node.kafka, group := f"{prefix}-{n}") == node.kafka)
 
 
-def check_sends_clients_away(node: Node, idle: WireClient, watcher: WireMember) -> None:
+def check_sends_clients_away(node: Node, idle: WireClient, watcher: WireMember, loses_lease: bool) -> None:
+    """A node without a lease also closes the connections that ask for nothing."""
     until("the node closes new connections", lambda: not try_call(node.kafka, API_VERSIONS, 0))
-    until("it gives up its groups", lambda: watcher.call(HEARTBEAT, 0, **watcher.identity).error == NOT_COORDINATOR)
-    idle.send_request(METADATA, 4, topics=[])
-    must("it closes a connection that asks for Metadata", idle.is_closed())
+    with contextlib.suppress(ConnectionError) if loses_lease else contextlib.nullcontext():
+        until("it gives up its groups", lambda: watcher.call(HEARTBEAT, 0, **watcher.identity).error == NOT_COORDINATOR)
+    if not loses_lease:
+        idle.send_request(METADATA, 4, topics=[])
+    must("it closes a connection, at the latest when that asks for Metadata", idle.is_closed())
 
 
 def check_native_clients_go_on(cluster: Cluster, topic: str, ordered: list[Node]) -> None:
@@ -85,7 +88,7 @@ def clients_leave_the_largest_minority(cluster: Cluster, topic: str, also_from: 
         for name in names[:size // 2]:
             cleanup.callback(cluster.heal, name)
             cluster.network.cut(name, [*names[size // 2:], *also_from], ["in", "out"])
-        check_sends_clients_away(node, idle, watcher)
+        check_sends_clients_away(node, idle, watcher, ZOOKEEPER in also_from)
         for other in others:
             until("another node takes the group",
                   lambda: coordinator_of(other.kafka, watched) in [each.kafka for each in others])

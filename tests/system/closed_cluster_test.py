@@ -81,7 +81,8 @@ def a_node_without_zookeeper_gets_changes_from_its_peers(w: World) -> None:
     w.sh(w.on(leader, "ip route add blackhole 10.0.0.7; ip route add blackhole 10.0.0.8/31"))
     until("the alarm stands", lambda: "ALARM coordinator-lost" in w.log(leader))
     w.sh(f"waybill user set shop --no-consume invoices/billing {other} --secret-file keeper.token")
-    w.sh(f"waybill topic list --server 10.0.0.{leader} {AS_SHOP} | grep invoices")
+    listed = w.sh(f"waybill topic list --server 10.0.0.{leader} {AS_SHOP}")
+    must("it serves the user as it is now", "orders" in listed and "invoices" not in listed, listed)
     said = consumer.communicate(timeout=120)[1]
     must("it ends there", consumer.returncode == 1 and "may not consume" in said, said)
     w.sh(w.on(leader, "ip route del blackhole 10.0.0.7; ip route del blackhole 10.0.0.8/31"))
