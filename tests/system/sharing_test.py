@@ -90,9 +90,6 @@ def the_topic_comes_first(node):
 def no_suffix_reaches_another_name(node):
     status, said = node.waybill.try_call("amqp", "declare", "queue", "mail.waybill-queue")
     must("no queue takes over a second topic", status != 0 and "reserved" in said, said)
-    node.waybill.call("user", "add", "neighbour", "--manage", "orders.*", "--manage", "*-queue")
-    for topic in "orders.waybill-kafka", "mail.waybill-queue":
-        must("no wildcard stands for a suffix", node.waybill.try_call("user", "may", "neighbour", "manage", topic)[0] == 1)
     fill_queue(node, "bills")
     create_topic(node.kafka, "bills")
     for topic in "bills.waybill-kafka", "bills":
@@ -102,6 +99,9 @@ def no_suffix_reaches_another_name(node):
     create_topic(node.kafka, "bills")
     status, said = node.waybill.try_call("trash", "restore", "bills.waybill-kafka")
     must("no restore takes the name of Kafka's present topic", status != 0 and "another topic" in in_one_line(said), said)
+    node.waybill.call("user", "add", "neighbour", "--manage", "orders.*", "--manage", "*-queue")
+    for topic in "orders.waybill-kafka", "mail.waybill-queue":
+        must("no wildcard stands for a suffix", node.waybill.try_call("user", "may", "neighbour", "manage", topic)[0] == 1)
 
 
 def definitions_have_both(node):

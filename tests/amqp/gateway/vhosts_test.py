@@ -191,7 +191,7 @@ def an_exchange_feeds_a_partitioned_topic(node: Node, shop: Any) -> None:
     channel.queue_declare("orders/billing")
     channel.exchange_declare("sales", "topic")
     channel.exchange_bind("waybill.topics", "sales", "eu.#", {"x-waybill-topic": "orders"})
-    keys = [f"eu.{number}" for number in range(20)]
+    keys = [f"eu.{number}" for number in range(40)]
     for key in keys + ["us.1"]:
         channel.basic_publish("sales", key, key)
     must("the group has what matches", sorted(bodies_of(channel, "orders/billing")) == sorted(keys))

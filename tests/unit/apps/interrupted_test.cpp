@@ -65,6 +65,7 @@ TEST_CASE("what a cluster cannot tell of a Kafka group is shown as unknown") {
   group.policy.kind = group_kind::offsets;
   group.partitions.emplace_back().consumers = 1;
   group.partitions[0].committed = message_offset{4};
+  group.partitions[0].ready = 6;
   const auto view =
       admin::describe_kafka_group(cluster, "orders", group).value_or(admin::kafka_group_view{});
   CHECK(view.state == "Unknown");

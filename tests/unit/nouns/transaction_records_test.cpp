@@ -49,7 +49,7 @@ TEST_CASE_METHOD(transaction_samples, "every step of a transaction comes back fr
                  {stored},
                  reset}},
       .pages = {{page_action::store, {38}}, {page_action::load, {39}, acks.messages}}};
-  for (std::uint8_t action = 1; action <= 13; ++action)
+  for (std::uint8_t action = 1; action <= 14; ++action)
     record.steps.push_back({static_cast<transaction_action>(action)});
   const auto read = decode_decision_record(encode(record));
   REQUIRE(read);
@@ -57,7 +57,7 @@ TEST_CASE_METHOD(transaction_samples, "every step of a transaction comes back fr
 }
 
 TEST_CASE("a decision with an unknown action is refused", "[nouns]") {
-  for (const int action : {0, 14})
+  for (const int action : {0, 15})
     CHECK_FALSE(decode_decision_record(
         encode(decision_record{.steps = {{static_cast<transaction_action>(action)}}})));
   for (const int action : {0, 4})
