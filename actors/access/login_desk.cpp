@@ -225,9 +225,8 @@ void login_desk::hash(secret password, std::function<void(result<std::string>)> 
 
 void login_desk::compare(secret password, std::string hash,
                          std::function<void(result<bool>)> then) {
-  if (!passwords_.add([password = std::move(password), hash = std::move(hash), then] {
-        then(fits_password(password, hash));
-      }))
+  if (!passwords_.add(
+          [password, hash = std::move(hash), then] { then(fits_password(password, hash)); }))
     then(failure{ec::overloaded, too_many_passwords});
 }
 

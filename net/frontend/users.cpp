@@ -83,7 +83,7 @@ void client_context::apply_change(const user_request& request,
 
 void client_context::compare_password(std::string name, secret password,
                                       callback<result<bool>> then) {
-  const auto compare = [this, name = std::move(name), password = std::move(password), then] {
+  const auto compare = [this, name = std::move(name), password, then] {
     const auto table = users().table();
     const auto* const found = table->find(name);
     if (found == nullptr)

@@ -5,6 +5,7 @@
 #include "net/ends/sqlite.hpp"
 #include "net/ends/tables.hpp"
 
+#include <algorithm>
 #include <filesystem>
 
 namespace waybill::outbox_test {

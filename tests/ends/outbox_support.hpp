@@ -19,8 +19,7 @@ using texts = std::vector<std::string>;
 inline constexpr milliseconds patience = 30s;
 inline const texts both{"sqlite", "postgresql"};
 
-/// One of each for all tests. PostgreSQL writes a
-/// commit late unless the commit asks otherwise.
+/// One of each for all tests. PostgreSQL writes a commit late unless the commit asks otherwise.
 ends_test::node& the_node();
 ends_test::postgresql_server& the_server();
 [[nodiscard]] client connect();

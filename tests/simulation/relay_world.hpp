@@ -5,6 +5,7 @@
 #include "actors/rules/delivery/producers.hpp"
 #include "net/ends/relay_rules.hpp"
 
+#include <functional>
 #include <list>
 #include <random>
 

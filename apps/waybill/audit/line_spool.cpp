@@ -6,8 +6,8 @@
 #include "storage/model/pieces.hpp"
 
 #include <cerrno>
-#include <cstring>
 #include <sstream>
+#include <system_error>
 
 namespace waybill::cli {
 
@@ -15,7 +15,7 @@ namespace {
 
 output_error spool_error() {
   return output_error{std::string{"The messages do not fit into a temporary file: "} +
-                      std::strerror(errno) + "."};
+                      std::generic_category().message(errno) + "."};
 }
 
 } // namespace

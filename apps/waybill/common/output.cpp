@@ -54,7 +54,7 @@ write_outcome write_durably(int fd, std::string_view bytes, int stop_fd, int (*s
   auto outcome = write_out(fd, bytes, stop_fd);
   if (struct stat about{}; ::fstat(fd, &about) == 0 && S_ISREG(about.st_mode) && sync(fd) != 0 &&
                            errno != EINVAL) // EINVAL: its file system cannot sync
-    return {0, write_end::failed, std::strerror(errno)};
+    return {0, write_end::failed, std::generic_category().message(errno)};
   return outcome;
 }
 
