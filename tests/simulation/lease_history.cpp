@@ -5,6 +5,7 @@
 #include "metadata_clients.hpp"
 #include "storage/amqp/records.hpp"
 
+#include <algorithm>
 #include <ostream>
 
 namespace waybill::simulation {
@@ -102,6 +103,9 @@ private:
       bindings_.pop_back();
       answered_.bound.erase(key);
       world_.write(node, key, {});
+      // As in `amqp::catalog::write`: a recovery that has just begun has frozen the view.
+      if (world_.view_of(node).contains(key))
+        return saw("a change is not confirmed", node);
       told.unbound.insert(key);
     }
     told.serial = serial_at(node);

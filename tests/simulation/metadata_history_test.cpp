@@ -28,9 +28,9 @@ TEST_CASE("rare histories of the metadata keep their promises") {
   // Changed and changed back without revisions; a new node is stopped before its first marker; a
   // deleted topic with a later clock; a node is stopped between its answer and its removals;
   // ZooKeeper is rolled back to that moment; a resignation arrives after its node's restart; a
-  // node resigns while its grants last.
-  const auto seed =
-      GENERATE(1'021'276U, 1'052'299U, 1'056'974U, 1'067'816U, 97'944U, 1'197U, 2'474U, 5'077U);
+  // node resigns while its grants last; a recovery begins during an unbind.
+  const auto seed = GENERATE(1'021'276U, 1'052'299U, 1'056'974U, 1'067'816U, 97'944U, 1'197U,
+                             2'474U, 5'077U, 2'607U);
   CHECK(run_metadata_history(seed, metadata_mistake::none).broken.value_or("").empty());
 }
 
