@@ -1,11 +1,16 @@
 # Waybill: a target per folder, so that who may include whom is also who links with whom.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(waybill VERSION 0.4.0 LANGUAGES C CXX) # C: Cap'n Proto's package probes with it
 
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/scripts ${PROJECT_SOURCE_DIR}/packaging/modules)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # there are none, and scanning would rule out unity builds
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Waybill needs GCC 16 or newer, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "Name another in CXX, and remove ${CMAKE_BINARY_DIR}. See docs/installing.md.")
+endif()
 
 # What the client library needs; the node's libraries are looked for below.
 find_package(CapnProto REQUIRED)
@@ -16,8 +21,9 @@ find_package(zstd REQUIRED)
 
 # What is said in $<BUILD_INTERFACE> is for this tree alone, and no matter of whoever links with us.
 add_library(waybill_options INTERFACE)
-target_compile_features(waybill_options INTERFACE cxx_std_20)
-target_include_directories(waybill_options INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>)
+target_compile_features(waybill_options INTERFACE cxx_std_23)
+target_include_directories(waybill_options INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}>
+                           $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/scripts/patched>)
 target_link_libraries(waybill_options INTERFACE Threads::Threads)
 
 include(precompiled)

@@ -2,6 +2,7 @@
 #   docker build -t waybill .
 #   docker build -t waybill-zookeeper --target zookeeper .
 ARG BASE=docker.io/library/debian:12-slim
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
 
 # Debian's ZooKeeper, so that a cluster depends on no third party's image. This stage comes first, because Docker's
 # classic builder runs every stage before its target.
@@ -23,11 +24,16 @@ USER 10002:10002
 EXPOSE 2181 2888 3888
 ENTRYPOINT ["zookeeper-entrypoint"]
 
+FROM ${MICROMAMBA} AS micromamba
+
 FROM ${BASE} AS build
 WORKDIR /src
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY packaging/install-toolchain packaging/
 COPY scripts/install-packages scripts/packages.txt scripts/
 RUN scripts/install-packages build \
- && apt-get install -y --no-install-recommends ca-certificates dpkg-dev file
+ && apt-get install -y --no-install-recommends ca-certificates dpkg-dev file \
+ && packaging/install-toolchain /
 COPY . .
 # How many compilers run at once; by default one for each processor.
 ARG JOBS=""

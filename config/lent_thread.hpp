@@ -51,11 +51,14 @@ public:
     ~errand() = default;
   };
 
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wdangling-pointer" // the destructor clears `current_`
   /// @param input_bytes that the actors are given
   explicit lent_thread(std::uint64_t input_bytes) {
     if (!current_ && input_bytes <= input_bytes_max && is_within_budget())
       current_ = this;
   }
+#pragma GCC diagnostic pop
   ~lent_thread() {
     if (current_ != this)
       return;

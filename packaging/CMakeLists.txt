@@ -14,6 +14,7 @@ install(CODE "
   ALL_COMPONENTS)
 
 install(TARGETS waybill waybilld RUNTIME COMPONENT runtime)
+include(compiler_runtime.cmake)
 # The documents lie beside each other as in this tree, so that their links hold.
 install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
               ${PROJECT_SOURCE_DIR}/LICENSE

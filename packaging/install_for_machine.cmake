@@ -3,7 +3,7 @@
 # `written_directory` (what waybill_manual wrote), and, relative to the prefix, `bin_directory`,
 # `data_directory`, `doc_directory` and `sysconf_directory`. And what a shell is told: Debian's zsh has
 # places of its own.
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 
 # write_installed(PLACE TEXT [WORLD_READ]): without that word for its owner and its group alone.
 function(write_installed place text)

@@ -1,6 +1,6 @@
 # Part of `cmake --install`: the headers that programs may include. Needs `source_directory` and
 # `include_directory`, relative to the prefix.
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 include("${CMAKE_CURRENT_LIST_DIR}/public_headers.cmake")
 waybill_public_headers(headers "${source_directory}"
                        net/client/client.hpp apps/node/node.hpp actors/context.hpp

@@ -20,9 +20,14 @@ endif()
 find_program(WAYBILL_CCACHE ccache)
 if(WAYBILL_CCACHE)
   # Another checkout of the same sources finds what this one has compiled: nothing compiled names
-  # the folder that it was compiled in.
+  # the folder that it was compiled in. `c++` may be a script, whose name and date tell ccache nothing.
+  set(compiler_type gcc)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    set(compiler_type clang)
+  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
       CCACHE_SLOPPINESS=pch_defines,time_macros,locale CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}
+      CCACHE_COMPILERTYPE=${compiler_type} "CCACHE_COMPILERCHECK=%compiler% -v"
       CCACHE_NOHASHDIR=1 CCACHE_PCH_EXTSUM=1 ${WAYBILL_CCACHE})
   add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-fpch-preprocess>
                       "$<$<COMPILE_LANG_AND_ID:CXX,Clang>:SHELL:-Xclang -fno-pch-timestamp>"
@@ -47,11 +52,10 @@ endif()
 target_compile_options(waybill_options INTERFACE
   "$<BUILD_INTERFACE:-Wall;-Wextra;-Wshadow=local;-Woverloaded-virtual>"
   $<BUILD_INTERFACE:-fdiagnostics-color=auto>)
-# From version 13 on, g++ suspects every function that takes a temporary and returns a reference.
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
+# g++ suspects every function that takes a temporary and returns a reference.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(waybill_options INTERFACE $<BUILD_INTERFACE:-Wno-dangling-reference>)
 endif()
-include(clang_overlay)
 if(WAYBILL_SANITIZE)
   # The checks of every pointer for null, alignment and overflow take a third of the compile time.
   # ASan reports the use of a null or stray pointer too. Instrumented code deceives the warnings.
@@ -69,7 +73,7 @@ if(WAYBILL_SANITIZE_THREADS)
   target_link_options(waybill_options INTERFACE -fsanitize=thread)
 endif()
 
-# In a unity build the optimiser sees more at once, and g++ 12 takes more for a mistake that is none:
+# In a unity build the optimiser sees more at once, and g++ takes more for a mistake that is none:
 # its own std::string's copies, what only an empty optional would hold, a type that one source has
 # for itself. The preset `dev` compiles source by source, with all warnings.
 if(CMAKE_UNITY_BUILD)

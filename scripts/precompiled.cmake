@@ -18,7 +18,9 @@ endfunction()
 # waybill_use_precompiled(TARGET NAME): TARGET's sources get the headers of that set. Its options
 # must be those of `waybill_options` and of the set; definitions of its own do no harm.
 function(waybill_use_precompiled target name)
-  target_precompile_headers(${target} REUSE_FROM waybill_precompiled_${name})
+  if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS)
+    target_precompile_headers(${target} REUSE_FROM waybill_precompiled_${name})
+  endif()
 endfunction()
 
 # waybill_precompile_product(NAME HEADERS <header>… [OWN <header>…] [LIBRARIES target…]): a set for

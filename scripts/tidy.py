@@ -128,7 +128,7 @@ class Reader:
         self.lines = lines
         self.deadline = time.monotonic() + options.seconds if options.seconds else None
         self.depth = [] if options.everything else SHALLOW
-        self.program = shutil.which("clang-tidy-16") or "clang-tidy"
+        self.program = shutil.which("clang-tidy-22") or "clang-tidy"
         version = subprocess.run([self.program, "--version"], capture_output=True, text=True).stdout
         self.settings = re.findall(r"version \S+", version) + [Path(".clang-tidy").read_text(encoding="utf-8")]
         (self.build / "tidy-units").mkdir(exist_ok=True)
@@ -147,10 +147,9 @@ class Reader:
 
     def command(self, unit: Unit, main: Path) -> list[str]:
         lines = [{"name": "/" + file, "lines": self.lines[file]} for file in unit.chosen]
-        overlay = [f"--vfsoverlay={file}" for file in self.build.glob("clang-overlay.json")]
         # The compiler's own warnings are g++'s to judge.
         return [self.program, "--quiet", "--config-file=.clang-tidy", "--warnings-as-errors=*", "--header-filter=.*",
-                f"--line-filter={json.dumps(lines)}", *overlay, str(main), "--", *unit.options[1:], "-w", *self.depth]
+                f"--line-filter={json.dumps(lines)}", str(main), "--", *unit.options[1:], "-w", *self.depth]
 
     def cache_entry(self, unit: Unit, main: Path) -> Optional[Path]:
         """Named by all that the result depends on, but not by the checkout's place. None if an #include fails."""

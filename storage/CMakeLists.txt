@@ -1,6 +1,7 @@
 capnp_generate_cpp(FORMAT_SOURCES FORMAT_HEADERS format.capnp)
 add_library(waybill_format STATIC ${FORMAT_SOURCES})
 target_include_directories(waybill_format SYSTEM PUBLIC $<BUILD_INTERFACE:${CAPNPC_OUTPUT_DIR}>)
+target_include_directories(waybill_format PRIVATE ${PROJECT_SOURCE_DIR}/scripts/patched)
 target_link_libraries(waybill_format PUBLIC CapnProto::capnp)
 
 # The shared words alone (model/): what the client library needs.

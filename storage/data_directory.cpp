@@ -11,7 +11,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <ctime>
+#include <format>
 
 namespace waybill {
 namespace {
@@ -24,12 +24,8 @@ std::string describe_process() {
   std::array<char, 256> host{};
   if (::gethostname(host.data(), host.size() - 1) != 0)
     host[0] = '\0';
-  const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
-  std::tm utc{};
-  ::gmtime_r(&now, &utc);
-  std::array<char, 32> when{};
-  std::strftime(when.data(), when.size(), "%FT%TZ", &utc);
-  return "process " + std::to_string(::getpid()) + " on " + host.data() + " since " + when.data();
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  return std::format("process {} on {} since {:%FT%TZ}", ::getpid(), host.data(), now);
 }
 
 } // namespace

@@ -5,7 +5,7 @@
 set(WAYBILL_QUICK_TESTS
   # The sources and the manual
   installed_headers installed_headers_self_test version_gates
-  include_rules include_rules_self_test ratchet ratchet_self_test awaits docs_references
+  include_rules include_rules_self_test ratchet ratchet_self_test docs_references
   docs_references_self_test docs_alarms_page docs_alarms_page_self_test docs_commands docs_tutorial
   # Rules
   small_rules_test producers_rules_test replication_rules_test log_rules_test link_rules_test

@@ -19,12 +19,16 @@ jobs:
     container: debian:12
     timeout-minutes: 90
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git python3
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git python3
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - name: Check that the tag names the version
         run: grep -F "project(waybill VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: packaging/install-toolchain /
       - run: scripts/release --out dist
       - uses: actions/upload-artifact@v6
         with:

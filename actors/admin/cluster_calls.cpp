@@ -132,7 +132,9 @@ call_terms terms(const model::adopt_request& request, const admin_caller& /*call
   call_terms dry_run; // an audit asks this, for replicas that nobody serves
   for (const auto& topic : options.topics)
     dry_run.needs.push_back({need::kind::look, topic});
-  return dry_run.needs.empty() ? call_terms{{{need::kind::oversee}}} : dry_run;
+  if (dry_run.needs.empty())
+    dry_run.needs.push_back({need::kind::oversee});
+  return dry_run;
 }
 void serve(const model::adopt_request& request, const admin_reply<adoption_info>& reply) {
   const auto& options = request.options;

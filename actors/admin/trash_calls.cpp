@@ -68,7 +68,9 @@ void gather_trash(const admin_exchange& exchange, const topic_list& topics,
 
 template <class Request>
 call_terms listing_trash(const Request& request, const admin_caller& /*caller*/) {
-  return request.topic.empty() ? call_terms{} : call_terms{{{need::kind::know, request.topic}}};
+  if (request.topic.empty())
+    return {};
+  return {{{need::kind::know, request.topic}}};
 }
 
 void serve(const model::list_trash_request& request, const admin_reply<trash_listing>& reply) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/messages/contents.hpp"
+#include "actors/spawn_without_arguments.hpp"
 
 #include <caf/all.hpp>
 

@@ -1,4 +1,5 @@
 // What the console's code must keep to. Above all: no text ever becomes markup or code.
+import { defineConfig } from "eslint/config";
 import typescript from "typescript-eslint";
 
 const rawHtml =
@@ -6,7 +7,7 @@ const rawHtml =
   "|createContextualFragment|DOMParser)$/";
 const message = "No raw HTML: make elements and text nodes.";
 
-export default typescript.config(
+export default defineConfig(
   { ignores: ["**/*.d.ts"] },
   {
     files: ["**/*.{ts,tsx}"],

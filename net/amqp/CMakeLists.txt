@@ -11,7 +11,7 @@ set(connection_sources consuming_get.cpp consuming_transaction.cpp ignored_acks.
 add_library(waybill_amqp STATIC ${shared_sources} ${connection_sources})
 target_link_libraries(waybill_amqp PUBLIC waybill_frontend PRIVATE waybill_amqp_rules)
 target_compile_definitions(waybill_amqp PRIVATE WAYBILL_VERSION="${PROJECT_VERSION}")
-# g++ 12 loses track of which kind an answer's variant holds.
+# g++ loses track of which kind an answer's variant holds.
 target_compile_options(waybill_amqp PRIVATE -Wno-maybe-uninitialized)
 waybill_units(waybill_amqp
   HOT messages "^(bridge|broker|catalog|memory_[a-z]+|publisher)[.]"

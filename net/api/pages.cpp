@@ -11,7 +11,7 @@ namespace waybill::api {
 namespace {
 
 constexpr std::string_view without_pages =
-    "This node was built without its console. To get it, install npm (Node 18.18 or later), "
+    "This node was built without its console. To get it, install Node.js 26 with npm, "
     "and\nbuild again after `cmake --preset release -DWAYBILL_CONSOLE=ON`; or install the Debian "
     "package.\nThe API is still available: see /v1/openapi.json, /metrics and /health/ready.\n";
 

@@ -13,7 +13,7 @@ target_link_libraries(waybill_ends PUBLIC waybill_client waybill_relay_rules)
 
 if(WAYBILL_SQLITE)
   add_library(waybill_sqlite STATIC sqlite.cpp sqlite_statements.cpp)
-  target_link_libraries(waybill_sqlite PUBLIC waybill_ends SQLite::SQLite3)
+  target_link_libraries(waybill_sqlite PUBLIC waybill_ends SQLite3::SQLite3)
 endif()
 if(WAYBILL_POSTGRESQL)
   add_library(waybill_postgresql STATIC postgresql.cpp call_watchdog.cpp postgresql_values.cpp

@@ -5,7 +5,11 @@
 #include "net/ends/database.hpp"
 
 #include <atomic>
+
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wcpp" // libpqxx 6 includes the obsolete <ciso646>
 #include <pqxx/pqxx>
+#pragma GCC diagnostic pop
 
 namespace waybill {
 

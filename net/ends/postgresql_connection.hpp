@@ -1,9 +1,10 @@
 // A connection to PostgreSQL that behaves the same over libpqxx 6 and 7.
 #pragma once
 
+#include "net/ends/postgresql.hpp"
+
 #include <functional>
 #include <libpq-fe.h>
-#include <pqxx/pqxx>
 #include <string>
 #include <string_view>
 

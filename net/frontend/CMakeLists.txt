@@ -14,7 +14,7 @@ add_library(waybill_frontend STATIC
   custom_protocol.cpp delivery_buffer.cpp listeners.cpp loop.cpp producer.cpp request_publish.cpp request_take.cpp server.cpp
   home_client.cpp request_transact.cpp transact.cpp transaction_runner.cpp subscription.cpp user_accounts.cpp user_requests.cpp users.cpp)
 target_link_libraries(waybill_frontend PUBLIC waybill_model waybill_access waybill_actors waybill_loop waybill_tls)
-# g++ 12 loses track of which kind an answer's variant holds.
+# g++ loses track of which kind an answer's variant holds.
 target_compile_options(waybill_frontend PRIVATE -Wno-maybe-uninitialized)
 waybill_units(waybill_frontend
   HOT messages "^(appender|delivery_buffer|loop|producer|request_publish|request_take|subscription)[.]")

@@ -1,7 +1,4 @@
 // Coroutines for a protocol's slow steps. Each runs on one loop.
-//
-// A statement with `co_await` must have no braces, lambda or `?:`. g++ 12 destroys such temporaries
-// twice (GCC bug 99576), so they get a name first. tests/architecture/awaits.py checks this.
 #pragma once
 
 #include <coroutine>

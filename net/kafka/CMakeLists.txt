@@ -8,6 +8,6 @@ add_library(waybill_kafka STATIC
   group_assignments.cpp group_records.cpp tool_handlers.cpp
   group_transactions.cpp transaction_calls.cpp transaction_handlers.cpp)
 target_link_libraries(waybill_kafka PUBLIC waybill_frontend PRIVATE waybill_kafka_rules)
-# g++ 12 loses track of which kind an answer's variant holds.
+# g++ loses track of which kind an answer's variant holds.
 target_compile_options(waybill_kafka PRIVATE -Wno-maybe-uninitialized)
 waybill_units(waybill_kafka HOT connection "^(connection|produce_handler)[.]")

@@ -1,4 +1,4 @@
-// Only for the precompiled headers. In C++20 every unit would compile the members of these again.
+// Only for the precompiled headers. Every unit would otherwise compile the members of these again.
 #pragma once
 
 #include <string>

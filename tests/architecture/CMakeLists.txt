@@ -23,10 +23,6 @@ add_test(NAME ratchet_self_test
 waybill_label(ratchet LABELS architecture)
 waybill_label(ratchet_self_test LABELS architecture)
 
-# What g++ 12 compiles wrongly in a coroutine.
-add_test(NAME awaits COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/awaits.py ${PROJECT_SOURCE_DIR})
-waybill_label(awaits LABELS architecture)
-
 waybill_program_test(version_gates LABELS architecture
   COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/version_gates.py ${PROJECT_SOURCE_DIR})
 

@@ -40,7 +40,7 @@ def commit(files: dict[str, str]) -> None:
 def configure() -> None:
     """What CMake writes for one unit of two sources, and one source by itself."""
     mains = [Path("build/tidy/Unity/unity_0_cxx.cxx").resolve(), Path("tests/a_test.cpp").resolve()]
-    commands = [{"file": str(main), "command": f"c++ -I{Path.cwd()} -std=c++20 -o x.o -c {main}"} for main in mains]
+    commands = [{"file": str(main), "command": f"c++ -I{Path.cwd()} -std=c++23 -o x.o -c {main}"} for main in mains]
     write({str(mains[0]): "".join(f'#include "{Path(source).resolve()}"\n' for source in UNITY),
            "build/tidy/compile_commands.json": json.dumps(commands)})
 
@@ -112,8 +112,8 @@ class TidyTest(unittest.TestCase):
             self.assertIn("tests/a_test.cpp:2:", self.tidy(1))
 
     def test_running_out_of_time_is_a_failure(self) -> None:
-        write({"net/a.cpp": CLEAN.format("a"), "../slow/clang-tidy-16": '#!/bin/sh\n[ "$1" = --version ] || exec sleep 600\n'})
-        (self.work / "slow/clang-tidy-16").chmod(0o755)
+        write({"net/a.cpp": CLEAN.format("a"), "../slow/clang-tidy-22": '#!/bin/sh\n[ "$1" = --version ] || exec sleep 600\n'})
+        (self.work / "slow/clang-tidy-22").chmod(0o755)
         self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.work / 'slow'}{os.pathsep}{os.environ['PATH']}"))
         self.assertIn("1 not read within the time limit", self.tidy(1, "--seconds", "1"))
 
@@ -125,6 +125,6 @@ class TidyTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not shutil.which("clang-tidy-16") and not shutil.which("clang-tidy"):
+    if not shutil.which("clang-tidy-22") and not shutil.which("clang-tidy"):
         sys.exit("SKIPPED: clang-tidy is missing; run `scripts/install-packages tidy`")
     unittest.main()

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Builds the Dockerfile's images with buildah, and runs the container tests in them.
 
-Nothing is pulled from a registry: the base image is made by debootstrap. The Debian package replaces the stage that
-compiles it, unless --compile is given. Needs root, debootstrap, buildah, and access to Debian's archive.
+Nothing is pulled from a registry: the base image is made by debootstrap, and has this machine's micromamba with
+--compile. Otherwise the Debian package replaces the stage that compiles it.
+Needs root, debootstrap, buildah, and access to Debian's archive.
 
 Example: tests/containers/image_run.py --build build/release"""
 import argparse
@@ -29,6 +30,8 @@ def build_images(options: argparse.Namespace, work: Path) -> None:
         call("debootstrap", "--variant=minbase", "bookworm", base)
     scratch = call(*buildah, "from", "scratch")
     call(*buildah, "add", scratch, base, "/")
+    if options.compile:
+        call(*buildah, "add", scratch, shutil.which("micromamba"), "/usr/bin/micromamba")
     call(*buildah, "commit", "--quiet", "--rm", scratch, "localhost/base")
     package = []
     if not options.compile:
@@ -36,8 +39,8 @@ def build_images(options: argparse.Namespace, work: Path) -> None:
             call("cpack", "--config", options.build / "CPackConfig.cmake", "-B", work / "packages")
         package = ["--build-context", f"package={options.packages or work / 'packages'}"]
     for stage in ("zookeeper", "waybill"):
-        call(*buildah, "build", "--isolation", "chroot", "--pull-never", "--build-arg", "BASE=localhost/base", *package,
-             "--target", stage, "--tag", stage, SOURCE)
+        call(*buildah, "build", "--isolation", "chroot", "--pull-never", "--build-arg", "BASE=localhost/base",
+             "--build-arg", "MICROMAMBA=localhost/base", *package, "--target", stage, "--tag", stage, SOURCE)
         root = work / "images" / stage
         root.parent.mkdir(exist_ok=True)
         Path(call(*buildah, "mount", call(*buildah, "from", "--pull-never", stage))).rename(root)
@@ -57,9 +60,9 @@ def main() -> None:
     parser.add_argument("--compile", action="store_true", help="build the package in the Dockerfile")
     parser.add_argument("--base", type=Path, help="a root of Debian 12, instead of running debootstrap")
     options = parser.parse_args()
-    missing = [each for each in ("buildah", "debootstrap") if not shutil.which(each)]
+    missing = [each for each in ("buildah", "debootstrap", *["micromamba"] * options.compile) if not shutil.which(each)]
     if missing:
-        sys.exit(f"image_run.py needs Debian's {' and '.join(missing)}")
+        sys.exit(f"image_run.py needs {' and '.join(missing)}")
     with tempfile.TemporaryDirectory(prefix="waybill-images-", dir=folder_on_disk()) as folder:
         work = Path(folder)
         build_images(options, work)

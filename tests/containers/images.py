@@ -1,7 +1,9 @@
 """The Dockerfile's images, as root folders with the user, environment and entry point that the file gives them."""
 import dataclasses
 import json
+import re
 import shutil
+import subprocess
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
@@ -41,7 +43,7 @@ def imitated_image(stage: str, root: Path, binaries: Path) -> Image:
     """Copies the stage's own files. This machine's /usr and the built programs replace the packages."""
     image = built_image(stage, root)
     home = root / "var/lib" / stage
-    for folder in (home, root / "etc/waybill", root / "usr/local/bin", root / "tmp"):
+    for folder in (home, root / "etc/waybill", root / "usr/local/bin", root / "runtime", root / "tmp"):
         folder.mkdir(parents=True)
     shutil.chown(home, image.user, image.user)
     for name in ("bin", "sbin", "lib", "lib64"):
@@ -58,4 +60,9 @@ def imitated_image(stage: str, root: Path, binaries: Path) -> Image:
     for name in ("waybill", "waybilld"):
         (root / "usr/local/bin" / name).touch()
         image.mounts[f"/usr/local/bin/{name}"] = binaries / name / name
+    # As the package does, the image has the compiler's runtime.
+    loaded = subprocess.run(["ldd", binaries / "waybilld/waybilld"], capture_output=True, text=True, check=True).stdout
+    for file in map(Path, re.findall(r"lib(?:stdc\+\+|gcc_s)\S* => (\S+)", loaded)):
+        shutil.copyfile(file, root / "runtime" / file.name)
+    image.environment["LD_LIBRARY_PATH"] = "/runtime"
     return image

@@ -56,7 +56,8 @@ def the_readme_works(archive: Path, root: Path) -> None:
 def every_library_has_its_licence(tree: Path) -> None:
     folder = tree / "share/doc/waybill/licences"
     packages = dict(re.findall(r"^(\S+\.so\S*) (\S+) \S+ \S+$", (folder / "README").read_text(), re.MULTILINE))
-    must("every library is listed", set(packages) == {each.name for each in (tree / "lib/waybill").iterdir()}, packages)
+    runtime = re.findall(r"usr/lib/waybill/(\S+)", (folder.parent / "copyright").read_text())
+    must("every library is listed", {*packages, *runtime} == {each.name for each in (tree / "lib/waybill").iterdir()}, packages)
     for package in packages.values():
         must(f"{package} has a licence", "copyright" in (folder / f"{package}.txt").read_text().lower())
     must("the texts that they refer to are there", (folder / "common-licenses/LGPL-3").is_file())

@@ -22,7 +22,7 @@ class OtherLinux(unittest.TestCase):
         self.programs.mkdir()
         for name in TOOLS:
             (self.programs / name).symlink_to(shutil.which(name) or name)
-        self.fake_cmake("3.31.6")
+        self.fake_cmake("4.4.4")
 
     def fake_cmake(self, version: str) -> None:
         """It ends the run where the build would begin."""
@@ -43,7 +43,7 @@ class OtherLinux(unittest.TestCase):
 
     def test_all_that_is_missing_or_of_a_wrong_version_is_listed_at_once(self) -> None:
         (self.programs / "ninja").unlink()
-        self.fake_cmake("3.22.1")
+        self.fake_cmake("4.3.1")
         os.makedirs(self.work / "prefix/include/caf")
         (self.work / "prefix/include/caf/config.hpp").write_text("#define CAF_VERSION 1900\n")
         said = self.quickstart(CMAKE_PREFIX_PATH=str(self.work / "prefix"))
@@ -54,7 +54,7 @@ class OtherLinux(unittest.TestCase):
     def test_without_a_compiler_no_library_is_said_to_be_missing(self) -> None:
         (self.programs / "c++").unlink()
         said = self.quickstart()
-        self.assertIn("g++ 12 or newer", said)
+        self.assertIn("GCC 16 or newer", said)
         self.assertNotIn("LevelDB", said)
 
 

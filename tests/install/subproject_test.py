@@ -48,7 +48,7 @@ class Project:
         (directory / "careless.cpp").write_text(CARELESS)
         shutil.copytree(HERE / "project", directory / "project")
         (directory / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(my_program LANGUAGES CXX)\n"
+            "cmake_minimum_required(VERSION 4.4)\nproject(my_program LANGUAGES CXX)\nset(CMAKE_CXX_SCAN_FOR_MODULES OFF)\n"
             "add_executable(my_program careless.cpp project/client.cpp)\n"
             f"target_include_directories(my_program PRIVATE project)\n{lines}")
         flags = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{each}=ON" for each in NOT_NEEDED]
@@ -64,14 +64,15 @@ class Project:
         # Without CCACHE_DEPEND, a precompiled header would outlive the change of a comment: see scripts/keep-warnings.
         run("ninja", "-C", self.build, target, timeout=800,
             env=dict(os.environ, CCACHE_BASEDIR=str(self.directory), CCACHE_NOHASHDIR="1", CCACHE_DEPEND="1",
-                     CCACHE_SLOPPINESS="pch_defines,time_macros"))
+                     CCACHE_SLOPPINESS="pch_defines,time_macros", CCACHE_COMPILERTYPE="gcc",
+                     CCACHE_COMPILERCHECK="%compiler% -v"))
 
 
 def nothing_else_comes_along(project: Project) -> None:
     commands = run("ninja", "-C", project.build, "-t", "commands", "my_program").splitlines()
     own = [line for line in commands if "careless.cpp.o" in line]
     must("the program is compiled and linked", len(own) == 2, commands)
-    options = re.findall(r"(?<= )-[WfgO]\S*", " ".join(own))
+    options = re.findall(r"(?<= )(?!-Wl,--dependency-file)-[WfgO]\S*", " ".join(own))
     must("no options of ours reach the user's own sources", options == project.options * 2, options)
     targets = run("ninja", "-C", project.build, "-t", "targets", "all")
     linked = re.findall(r"^(\S+): CXX_EXECUTABLE_LINKER", targets, re.MULTILINE)

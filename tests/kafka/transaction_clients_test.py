@@ -22,7 +22,9 @@ SYSLOG_NG = ("syslog-ng-core", "syslog-ng-mod-rdkafka", "libivykis0", "libnet1")
 
 
 def check_kafkajs(address: str, cache: Path) -> None:
-    found = json.loads(run("node", Path(__file__).with_name("kafkajs_transactions.js"), cached_npm(KAFKAJS, cache), address))
+    # kafkajs sets a timer to a negative duration.
+    found = json.loads(run("node", "--disable-warning=TimeoutNegativeWarning",
+                           Path(__file__).with_name("kafkajs_transactions.js"), cached_npm(KAFKAJS, cache), address))
     say(f"kafkajs: {found}")
     must("commits, aborts, positions and fencing work",
          found == {"position": "1", "fenced": "INVALID_PRODUCER_EPOCH", "values": [["first", "last"]] * 2})

@@ -2,7 +2,7 @@
 
 # build_fuzzer NAME SOURCE_OR_OPTION...: makes build/fuzz/NAME, with all of storage/model.
 build_fuzzer() {
-  local name=$1 compiler=(clang++ -std=c++20 -O1 -g1 -I. -isystem build/fuzz
+  local name=$1 compiler=(clang++-22 -std=c++23 -O1 -g1 -I. -Iscripts/patched -isystem build/fuzz
     -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=undefined)
   shift
   command -v ccache > /dev/null && compiler=(ccache "${compiler[@]}")

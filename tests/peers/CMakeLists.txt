@@ -44,7 +44,7 @@ waybill_program_test(peers_amqp_small
   PROGRAMS waybilld waybill LABELS peers)
 
 # The recorded counts are those of CI's build. Alone, because a busy node hands its work to other threads.
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION MATCHES "^12[.]" AND CMAKE_UNITY_BUILD
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION MATCHES "^16[.]" AND CMAKE_UNITY_BUILD
    AND CMAKE_BUILD_TYPE STREQUAL RelWithDebInfo AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
   waybill_program_test(confirm_cost SERIAL
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/confirm-cost --bin ${PROJECT_BINARY_DIR}/apps --check

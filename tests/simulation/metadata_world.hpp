@@ -18,6 +18,8 @@ public:
 
   /// @param rows outlive this
   explicit metadata_world(metadata::row_table rows) : rows_{rows} {}
+  metadata_world(const metadata_world&) = delete;
+  metadata_world& operator=(const metadata_world&) = delete;
 
   // ---- Nodes, numbered from 0
   /// @returns the new node, which does not run yet

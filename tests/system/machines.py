@@ -105,6 +105,7 @@ class World:
         (lib / "waybill").mkdir(parents=True)
         os.chown(lib / "waybill", USERS["waybill"], USERS["waybill"])
         shutil.copytree("/etc/alternatives", etc / "alternatives", symlinks=True)
+        shutil.copy("/etc/ld.so.cache", etc)  # which finds the compiler's runtime
         (etc / "passwd").write_text("".join(f"{name}:x:{n}:{n}::/:/bin/sh\n" for name, n in USERS.items()))
         (etc / "group").write_text("".join(f"{name}:x:{n}:\n" for name, n in USERS.items()))
         # Each node is process 1 of its own, as in a container.

@@ -170,12 +170,7 @@ public:
   }
 
   std::optional<failure> copy_once(copying::job& j, copying::copy_counts& counts) {
-#pragma GCC diagnostic push
-#ifndef __clang__
-#pragma GCC diagnostic ignored "-Wmaybe-uninitialized" // g++ 12 warns of its own constructor
-#endif
     const std::stop_source stop;
-#pragma GCC diagnostic pop
     j.stop = stop.get_token();
     copying::copy_run copy{j,
                            stop,

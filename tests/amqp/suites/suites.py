@@ -79,6 +79,7 @@ def fetch_librabbitmq(pins: tuple[Pin, ...], folder: pathlib.Path) -> None:
     """The test calls functions that the shared library does not export, so the library is built with it."""
     fetching.from_debian(pins[0], folder)
     fetching.step(folder, "cmake", "-B", "build", "-G", "Ninja", "-DCMAKE_BUILD_TYPE=Debug", "-DRUN_SYSTEM_TESTS=ON",
+                  "-DCMAKE_POLICY_VERSION_MINIMUM=3.5",
                   *(f"-D{each}=OFF" for each in ("ENABLE_SSL_SUPPORT", "BUILD_SHARED_LIBS", "BUILD_EXAMPLES", "BUILD_TOOLS")))
     fetching.step(folder, "ninja", "-C", "build", "-j", 1, "test_basic")
 
@@ -92,7 +93,7 @@ class Suite:
     needs: str
 
 
-NODE = (["node", "--test-force-exit", "--eval", ""], "Node 20.14 or newer, and npm")
+NODE = (["node", "--test-force-exit", "--eval", ""], "Node.js 26, and npm")
 SUITES = {
     "amqplib": Suite((Pin("amqplib", "2.2.0", "2526aa08f2521ceb516cb5fe8f64775c0fb4bc32c75872c74a10e5c1a6cee440"),),
                      fetching.from_npm, amqplib, *NODE),

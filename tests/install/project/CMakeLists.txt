@@ -1,5 +1,5 @@
 # A user's project. PART: which of Waybill's components it is built with.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user LANGUAGES CXX)
 
 if(ALL_THAT_IS_THERE)

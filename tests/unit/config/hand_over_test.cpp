@@ -1,5 +1,6 @@
 // The scheduling policy: everybody has a turn, nothing is forgotten, and a system ends whatever is
 // still under way.
+#include "actors/spawn_without_arguments.hpp"
 #include "apps/node/node_config.hpp"
 #include "config/hand_over.hpp"
 

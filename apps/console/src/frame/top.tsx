@@ -138,7 +138,7 @@ export function OutageBar({ nodes }: { nodes?: Schema["NodeRow"][] | null }) {
 
 /** Tells screen readers of alarms that are raised while the page is open. */
 export function Announcer({ alarms }: { alarms?: Schema["AlarmRow"][] }) {
-  const known = useRef<string[]>();
+  const known = useRef<string[]>(undefined);
   const [news, tell] = useState("");
   useEffect(() => {
     const nameOf = (each: Schema["AlarmRow"]) => `${each.node} ${each.alarm} ${each.subject}`;

@@ -12,7 +12,7 @@ import { toBase64 } from "../text/foreign";
 
 /** Publishes, and gives the receipt. A repeat after a failure has the same request key, so it doubles nothing. */
 export function usePublishing(): (topic: string, message: Schema["MessageToPublish"]) => Promise<string> {
-  const unconfirmed = useRef<{ what: string; key: string }>();
+  const unconfirmed = useRef<{ what: string; key: string }>(undefined);
   return async (topic, message) => {
     const what = JSON.stringify(message);
     if (unconfirmed.current?.what !== what)
