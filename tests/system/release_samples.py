@@ -201,9 +201,16 @@ def consume_sample(at: Listeners, release: Release) -> None:
     transactional_producer(at)  # it rolls back what its predecessor has left open
     until("the transaction holds nothing back", lambda: values_in(at, "payments") == ["paid", "later"],
           details=lambda: values_in(at, "payments"))
-    found = drain("parcels", "couriers")
-    must("each key keeps its order across the growth", len(found) == 2 * len(KEYS) and all(
-        [each for each in found if each[0] == key] == [f"{key} before", f"{key} after"] for key in KEYS), found)
+    parcels = at.cli.objects("consume", "parcels", "--group", "couriers", "--idle-exit", "1s")
+    must("the grown topic delivers each message once",
+         sorted(each["body"] for each in parcels) == sorted(f"{key} {when}" for key in KEYS for when in ("before", "after")),
+         parcels)
+    # The samples' keys are whole lines, so none is on both sides of the growth.
+    delivered = [(*map(int, each["id"].split("/")[1:]), each["body"]) for each in parcels]
+    for parent in (0, 1):
+        order = [(partition, offset) for partition, offset, body in delivered
+                 if partition == parent + 2 or partition == parent and body.endswith("before")]
+        must("a new partition waits for what its parent had", order == sorted(order) and order[-1][0] != order[0][0], parcels)
 
 
 # ------------------------------------------------------------------ writing
