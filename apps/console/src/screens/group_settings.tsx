@@ -1,6 +1,6 @@
 // How a group delivers, where it reads, and its end.
 import { useState } from "preact/hooks";
-import { go, linkTo } from "../data/address";
+import { linkTo } from "../data/address";
 import { at, read, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
@@ -8,8 +8,8 @@ import { skippedUndecided } from "../parts/figures";
 import { Action, Button, Field, numberIn, SelectField, useWork, type Entered } from "../parts/forms";
 import { Card, Facts, Trouble, When } from "../parts/layout";
 import { Foreign, State } from "../parts/text";
-import { undoable } from "../parts/undo";
 import { counted, number, size, span, sum } from "../text/units";
+import { GroupRemoval } from "./group_removal";
 
 type Place = Pick<Schema["GroupRow"], "topic" | "group">;
 
@@ -241,29 +241,13 @@ function Seek({ topic, group }: Place) {
 }
 
 export function GroupSettings({ topic, group }: Place) {
-  const remove = ({ confirm }: Entered) =>
-    undoable(topic, /^group-deleted$/, `The group ${group} is in the trash.`, () =>
-      send("delete", "/v1/topics/{topic}/groups/{group}", { topic, group, confirm }),
-    ).then(() => go(linkTo("topic", { topic })));
   return (
     <div class="columns">
       <Policy topic={topic} group={group} />
       <Card title="Danger zone">
         <ul class="list">
           <Seek topic={topic} group={group} />
-          <li>
-            <span class="grows">Delete the group, and keep the topic.</span>
-            <Action
-              label="Delete group"
-              title={`Delete the group ${group}`}
-              verb="Delete the group"
-              confirm={group}
-              whyNot={whyNot("manage", { topic })}
-              run={remove}
-            >
-              <p>Its offsets and dead letters are deleted. Messages that no other group needs may be deleted too.</p>
-            </Action>
-          </li>
+          <GroupRemoval topic={topic} group={group} />
         </ul>
       </Card>
     </div>

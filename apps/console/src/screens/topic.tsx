@@ -1,6 +1,5 @@
 // One topic: who leads, and what would one more failure do?
-import { useState } from "preact/hooks";
-import { go, linkTo, useQuery, type Names } from "../data/address";
+import { linkTo, useQuery, type Names } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
@@ -17,7 +16,6 @@ import {
   NotKnown,
   Rate,
   Said,
-  skippedUndecided,
   undecidedFigure,
 } from "../parts/figures";
 import { Action, Field, numberIn, SelectField, type Entered } from "../parts/forms";
@@ -25,9 +23,9 @@ import { charts, History } from "../parts/history";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Pages, Table, type Column } from "../parts/table";
 import { Count, Foreign, None, Size, State, Time } from "../parts/text";
-import { undoable } from "../parts/undo";
 import { command } from "../text/foreign";
 import { counted, span } from "../text/units";
+import { TopicRemoval } from "./topic_removal";
 import { Health, StoredBytes } from "./topics";
 
 type Partition = Schema["PartitionRow"];
@@ -161,63 +159,6 @@ function Settings({ row }: { row: Schema["TopicRow"] }) {
   );
 }
 
-function Final({ topic }: { topic: string }) {
-  const [purged, setPurged] = useState<Schema["TopicPurged"]>();
-  const asked = { confirm: topic, whyNot: whyNot("manage", { topic }) };
-  const purge = async ({ confirm }: Entered) =>
-    setPurged(
-      await undoable(topic, /^purge$/, `The purged messages of ${topic} are in the trash.`, () =>
-        send("post", "/v1/topics/{topic}/purge", { topic, confirm }, {}),
-      ),
-    );
-  const remove = ({ confirm }: Entered) =>
-    undoable(topic, /^topic-deleted$/, `The topic ${topic} is in the trash.`, () =>
-      send("delete", "/v1/topics/{topic}", { topic, confirm }),
-    ).then(() => go(linkTo("topics")));
-  return (
-    <Card title="Danger zone">
-      <ul class="list">
-        <li>
-          <span class="grows" role="status">
-            {purged === undefined ? (
-              "Delete the messages, and keep the topic and its groups."
-            ) : (
-              <State tone="good">
-                {counted(purged.purged, "message")} purged.{skippedUndecided(purged.undecided)}
-              </State>
-            )}
-          </span>
-          <Action
-            label="Purge"
-            look="emptying"
-            title={`Purge the messages of ${topic}`}
-            verb="Purge the messages"
-            run={purge}
-            {...asked}
-          >
-            <p>No group will get the messages that are ready or undecided now. The topic still accepts new ones.</p>
-          </Action>
-        </li>
-        <li>
-          <span class="grows">Delete the topic with everything in it.</span>
-          <Action
-            label="Delete topic"
-            title={`Delete the topic ${topic}`}
-            verb="Delete the topic"
-            run={remove}
-            {...asked}
-          >
-            <p>
-              Its messages, groups and dead letters are deleted on every node. They can be restored for as long as the
-              trash keeps them.
-            </p>
-          </Action>
-        </li>
-      </ul>
-    </Card>
-  );
-}
-
 const topicCharts = [charts.rates, { ...charts.lag, title: "Lag, summed over all groups" }, charts.dead];
 
 function Whole({ row }: { row: Schema["TopicRow"] }) {
@@ -263,7 +204,7 @@ function Whole({ row }: { row: Schema["TopicRow"] }) {
       </Card>
       <div class="columns">
         <Settings row={row} />
-        <Final topic={topic} />
+        <TopicRemoval topic={topic} />
       </div>
     </>
   );
