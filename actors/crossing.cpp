@@ -53,7 +53,7 @@ constexpr bool is_known(story_step::kind x) {
   return x >= story_step::kind::received && x <= story_step::kind::joined;
 }
 constexpr bool is_known(finding::cause x) {
-  return x >= finding::cause::nothing && x <= finding::cause::slow;
+  return x >= finding::cause::nothing && x <= finding::cause::waits_for_transaction;
 }
 constexpr bool is_known(browse_wish::start x) { return x <= browse_wish::start::before; }
 constexpr bool is_known(message_outcome x) { return x <= message_outcome::unknown; }

@@ -53,7 +53,7 @@
   X(refused_decision, 2)                                                                           \
   X(decide_result, 1)                                                                              \
   X(undecided_request, 5)                                                                          \
-  X(listed_transaction, 7)                                                                         \
+  X(listed_transaction, 10, 7)                                                                     \
   X(undecided_list, 3)                                                                             \
   X(transaction_view, 7)                                                                           \
   X(transaction_id, 3)                                                                             \

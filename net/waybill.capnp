@@ -652,6 +652,9 @@ struct Undecided {
   user @4 :Text;                  # who opened the producer
   prepared @5 :Int64;
   ageMs @6 :UInt64;               # by the leader's clock
+  isPart @7 :Bool;                # of a transaction across partitions, whose receipt is `id`
+  inDoubt @8 :Bool;               # such a transaction, or its part, awaits an operator's decision
+  producerId @9 :UInt64;          # of Kafka's producer; 0: none
 }
 
 struct TransactionTotals {
@@ -1175,7 +1178,8 @@ struct Finding {
   partition @0 :UInt32;
   cause @1 :Text;                 # "nothing" (is stuck), "no-leader", "waits-for-replicas", "no-consumer",
                                   # "consumers-hold" (and settle nothing), "fails" (with one reason, again and again),
-                                  # "behind-key", "waits-for-time", "held-back" (by a limit), "slow"
+                                  # "behind-key", "waits-for-time", "held-back" (by a limit), "slow",
+                                  # "waits-for-transaction" (of the message `first`)
   says @2 :Text;                  # sentences for people, with names and reasons as clients gave them
   command @3 :Text;               # of `waybill`, that helps or tells more; empty: none
   messages @4 :UInt64;            # that it is about

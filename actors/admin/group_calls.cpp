@@ -244,8 +244,7 @@ void serve(const model::seek_group_request& request, const admin_reply<sought>& 
   const seek_target target{
       kinds.at(static_cast<std::size_t>(to.where)), to.offset,        to.at,
       request.dry_run_target.has_value(),           request.for_good, reply.caller().name};
-  if (!target.only_look &&
-      reply.node().figures->clients->member_count(request.topic, request.group) > 0)
+  if (reply.node().figures->clients->member_count(request.topic, request.group) > 0)
     return reply.refuse(
         {ec::bad_argument,
          "group \"" + request.group +

@@ -7,15 +7,21 @@ namespace waybill {
 
 namespace {
 
-/// Whose transactions the caller may list and decide; empty: everybody's.
-std::string transaction_owner(const admin_caller& caller, const std::string& topic) {
-  return caller.may({need::kind::manage, topic}) ? std::string{} : caller.login;
+/// Whose transactions a call concerns; empty: everybody's.
+std::string transaction_owner(const admin_caller& caller, const need& for_all) {
+  return caller.may(for_all) ? std::string{} : caller.login;
+}
+
+call_terms terms(const model::list_undecided_request& request, const admin_caller& caller) {
+  const need for_own{need::kind::publish, request.topic};
+  return {{caller.may(for_own) ? for_own : need{need::kind::look, request.topic}}};
 }
 
 void serve(const model::list_undecided_request& request,
            const admin_reply<model::undecided_messages>& reply) {
-  const undecided_request query{transaction_owner(reply.caller(), request.topic), request.group,
-                                request.older, request.from, request.most};
+  const undecided_request query{
+      transaction_owner(reply.caller(), {need::kind::look, request.topic}), request.group,
+      request.older, request.from, request.most};
   reply.with_leader(request.topic, request.partition,
                     [query, reply](const partition_leader_actor& leader) {
                       reply.relay<undecided_list>(reply.request(leader, atom::list_v, query));
@@ -44,7 +50,7 @@ std::span<const call_row> transaction_rows() {
   static constexpr std::array rows{
       row<model::decide_request, terms, serve>,
       row<model::transaction_call, node_only, serve>,
-      row<model::list_undecided_request, on_topic<need::kind::publish>, serve>,
+      row<model::list_undecided_request, terms, serve>,
   };
   return rows;
 }
@@ -67,7 +73,7 @@ void transaction_calls::decide(const model::decide_request& request,
 void transaction_calls::send(const partition_leader_actor& leader,
                              const model::decide_request& request,
                              const admin_reply<model::decide_answer>& reply) {
-  decide_request decisions{transaction_owner(reply.caller(), request.topic)};
+  decide_request decisions{transaction_owner(reply.caller(), {need::kind::manage, request.topic})};
   decisions.decisions.reserve(request.decisions.size());
   for (const auto& each : request.decisions)
     decisions.decisions.push_back({each.offset, each.entry, each.commit});

@@ -200,8 +200,9 @@ model::undecided_messages to_model(const undecided_list& from) {
   model::undecided_messages page{{}, from.next, from.more};
   page.transactions.reserve(from.transactions.size());
   for (const auto& each : from.transactions)
-    page.transactions.push_back(
-        {each.offset, each.entry, each.group, each.id, each.user, each.prepared, each.age});
+    page.transactions.push_back({each.offset, each.entry, each.group, each.id, each.user,
+                                 each.prepared, each.age, each.is_part, each.is_in_doubt,
+                                 each.producer_id});
   return page;
 }
 

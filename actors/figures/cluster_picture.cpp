@@ -43,6 +43,24 @@ const pictured_topic* cluster_picture::find(std::string_view topic) const {
   return found != topics.end() && name(*found) == topic ? &*found : nullptr;
 }
 
+stop_facts cluster_picture::facts_for_stops() const {
+  stop_facts facts{running};
+  for (const auto& each : nodes)
+    if (each.late.is_stale)
+      facts.away.insert(each.node.name);
+  for (const auto& topic : topics)
+    for (const auto& each : topic.partitions) {
+      const auto& view = each.report->view;
+      auto name = topic.topic->name + "/" + std::to_string(view.number);
+      // The in-sync set of a silent leader may have shrunk. Without a leader it cannot.
+      if (view.replicas.empty() || (each.late.is_stale && !view.leader.empty()))
+        facts.unreported = name;
+      facts.standings.push_back(
+          {std::move(name), view.in_sync, view.min_in_sync, view.replicas.size() == 1});
+    }
+  return facts;
+}
+
 // ---- Gathering ----------------------------------------------------------------------------------
 
 summary_cursor summary_table::cursor_of(const std::string& node) const {

@@ -3,6 +3,7 @@
 
 #include "actors/coordination/cluster_records.hpp"
 #include "actors/figures/summary.hpp"
+#include "actors/rules/replication/can_stop.hpp"
 
 namespace waybill {
 
@@ -87,7 +88,10 @@ struct cluster_picture {
   std::vector<pictured_topic> topics; ///< by name
   /// By name. A node that has left the cluster is in it as long as it should have replicas.
   std::vector<pictured_node> nodes;
+  result<running_nodes> running = running_nodes{}; ///< as in `stop_facts`
 
+  /// Takes a walk over all partitions.
+  [[nodiscard]] stop_facts facts_for_stops() const;
   /// Null: there is none.
   [[nodiscard]] const pictured_topic* find(std::string_view topic) const;
 };

@@ -67,6 +67,8 @@ void own_summary::take(row& to, const board_view::led& from, milliseconds now,
   const bool has_new_books = to.books != from.books;
   const bool lacks_first =
       !to.extent.first && from.figures->view->held > to.extent.dropped.value_or(UINT64_MAX);
+  if (to.figures && to.figures->view->compaction != from.figures->view->compaction)
+    to.read_at.reset(); // a pass changes the extent without dropping anything from the store
   const bool is_read = logs && (to.read_at != logs->drops || lacks_first);
   if (to.figures == from.figures && !has_new_books && !is_read && !to.has_rates)
     return;
@@ -78,7 +80,8 @@ void own_summary::take(row& to, const board_view::led& from, milliseconds now,
   }
   partition_report made{from.partition, *to.figures->view};
   to.extent.add_to(made.view);
-  made.held_bytes = to.figures->bytes_of_newest(made.view.held);
+  made.held_bytes =
+      made.view.compaction.bytes + to.figures->bytes_of_newest(made.view.held - to.extent.carried);
   add_rates(to, now, made);
   to.has_rates = made.in > 0 || !made.rates.empty();
   if (to.report && !has_new_books && made.in == to.report->in && made.rates == to.report->rates &&

@@ -1,10 +1,6 @@
 // A short-lived actor that gathers the in-sync sets and the reachable nodes, and judges a stop.
 #include "actors/figures/stop_survey.hpp"
 
-#include "actors/rules/replication/can_stop.hpp"
-
-#include <algorithm>
-
 namespace waybill {
 
 namespace {
@@ -18,9 +14,7 @@ struct stop_survey_state {
   std::function<void(stop_verdict)> then;
   stop_request kind = stop_request::ask;
   std::uint64_t reservation_version = 0;
-  running_nodes running;
-  std::set<std::string> away;
-  std::vector<replica_standing> standings;
+  stop_facts facts;
   std::size_t unread = 0; ///< topics
 
   /// The caller gets an answer, however the survey ends.
@@ -35,7 +29,7 @@ struct stop_survey_state {
   }
   void fail(const caf::error& why) {
     if (then)
-      answer({false, "Unknown: " + to_failure(why).detail + ".\n"});
+      answer(judge_stop(node->node, {.running = to_failure(why)}));
   }
 
   [[nodiscard]] coordinator_actor coordinator() const {
@@ -45,8 +39,10 @@ struct stop_survey_state {
   /// The reservation is read first. If it is unchanged when this node takes it, all that was read
   /// after it already shows the effect of the last holder's stop.
   void start() {
-    if (!node->cluster.is_clustered)
+    if (!node->cluster.is_clustered) {
+      facts.running = running_nodes{{node->node, node->process}};
       return read_topics();
+    }
     self->request(coordinator(), patience, atom::get_v, std::string{stop_reservation_key})
         .then([this](const versioned_record& stored) { read_nodes(stored); },
               [this](const caf::error& why) { fail(why); });
@@ -58,11 +54,9 @@ struct stop_survey_state {
     self->request(coordinator(), patience, atom::list_v, std::string{node_prefix})
         .then(
             [this, held](const versioned_list& records) {
-              for (const auto& [key, stored] : records)
-                if (const auto record = parse_node_record(stored.value))
-                  running[key.substr(node_prefix.size())] = record->process;
+              facts.running = running_nodes_in(records);
               if (kind == stop_request::reserve && held &&
-                  must_wait_for(*held, node->node, running, now_of(*self).wall))
+                  must_wait_for(*held, node->node, *facts.running, now_of(*self).wall))
                 return answer({false, "Not now: node " + held->node + " is about to stop.\n"});
               read_topics();
             },
@@ -78,7 +72,7 @@ struct stop_survey_state {
             [this, partitions, failed](const node_list& all) {
               for (const auto& each : all)
                 if (!each.reachable)
-                  away.insert(each.name);
+                  facts.away.insert(each.name);
               self->request(partitions, patience, atom::list_v)
                   .then([this](const topic_list& topics) { read(topics); }, failed);
             },
@@ -90,7 +84,8 @@ struct stop_survey_state {
     if (!node->cluster.is_clustered) {
       for (const auto& topic : topics)
         for (std::uint32_t number = 0; number < topic->partitions.size(); ++number)
-          standings.push_back({topic->name + "/" + std::to_string(number), {node->node}, 1, true});
+          facts.standings.push_back(
+              {topic->name + "/" + std::to_string(number), {node->node}, 1, true});
       return judge();
     }
     unread = topics.size();
@@ -111,20 +106,17 @@ struct stop_survey_state {
       replica_standing each{
           topic.name + "/" + number, {}, topic.min_in_sync, record->replicas.size() == 1};
       for (const auto& member : record->in_sync)
-        if (member.node == node->node || running.contains(member.node)) // links notice later
-          each.in_sync.push_back(member.node);
-      standings.push_back(std::move(each));
+        each.in_sync.push_back(member.node);
+      facts.standings.push_back(std::move(each));
     }
     if (--unread == 0 && then)
       judge();
   }
 
   void judge() {
-    const auto waiting = waiting_without(node->node, standings, away);
-    const bool has_waited = std::ranges::all_of(waiting, &waits_without::is_alone);
-    stop_verdict verdict{waiting.empty(), to_text(node->node, waiting),
-                         has_waited && !waiting.empty()};
-    if (kind == stop_request::reserve && has_waited && node->cluster.is_clustered)
+    auto verdict = judge_stop(node->node, facts);
+    if (kind == stop_request::reserve && (verdict.can_stop || verdict.is_final) &&
+        node->cluster.is_clustered)
       return reserve(std::move(verdict));
     answer(std::move(verdict));
   }
@@ -145,6 +137,14 @@ struct stop_survey_state {
 };
 
 } // namespace
+
+running_nodes running_nodes_in(const versioned_list& records) {
+  running_nodes running;
+  for (const auto& [key, stored] : records)
+    if (const auto record = parse_node_record(stored.value))
+      running[key.substr(node_prefix.size())] = record->process;
+  return running;
+}
 
 void survey_stop(caf::actor_system& system, context_ptr node, stop_request kind,
                  milliseconds patience, std::function<void(stop_verdict)> then) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "actors/context.hpp"
+#include "actors/rules/replication/can_stop.hpp"
 
 #include <functional>
 #include <string>
@@ -15,11 +16,8 @@ enum class stop_request : std::uint8_t {
   reserve
 };
 
-struct stop_verdict {
-  bool can_stop = false;
-  std::string text;      ///< lines for people: why not, or that it can
-  bool is_final = false; ///< it cannot, and waiting does not help
-};
+/// @param records those below `node_prefix`
+[[nodiscard]] running_nodes running_nodes_in(const versioned_list& records);
 
 } // namespace waybill
 

@@ -63,6 +63,7 @@ void add_letter_move_schemas(schema_set& to);
 void add_placement_schemas(schema_set& to);
 void add_purge_schemas(schema_set& to);
 void add_seek_schemas(schema_set& to);
+void add_topic_note_schemas(schema_set& to);
 void add_topic_schemas(schema_set& to);
 void add_transaction_schemas(schema_set& to);
 void add_trash_schemas(schema_set& to);

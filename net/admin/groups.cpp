@@ -98,6 +98,8 @@ group_info find_group(admin_api& depot, const std::string& topic, const std::str
   throw client_error{{ec::partition_offline, unknown + "a leader answers late; try again."}};
 }
 
+const model::table& finding_table() { return model::table_for<topic_finding>(); }
+
 json why_json(const std::string& topic, const std::string& group, const group_finding& f) {
   return json_of(topic_finding{topic, group, &f});
 }

@@ -24,4 +24,7 @@ namespace waybill::admin {
 [[nodiscard]] json delete_group(admin_api& depot, const std::string& topic,
                                 const std::string& group, disposal how);
 
+/// The table of `why_json`.
+[[nodiscard]] const model::table& finding_table();
+
 } // namespace waybill::admin

@@ -168,7 +168,8 @@ argument_list set_topic_arguments(topic_change& r) {
                       "How long ordered groups wait in new partitions, if Kafka's or AMQP's "
                       "producers have to change over",
                       &r.growth.grace}
-                 .by_default("30s")} +
+                 .by_default("30s"),
+             dry_run_argument(r.dry_run, "Show what would change, and what would be deleted")} +
          common_topic_arguments(r);
 }
 

@@ -39,81 +39,8 @@ void expect_leaders(const topic_info& topic, const seek_wish& s, const group_inf
                                       "select another partition with --partition."}};
 }
 
-struct sought_partition {
-  std::uint32_t partition = 0;
-  sought effect;
-};
-WAYBILL_TABLE(sought_partition, "", "",
-              {WAYBILL_JSON(partition, "partition"), WAYBILL_JSON(effect, "*")});
-
-struct sought_group {
-  std::string_view topic, group;
-  bool dry_run = false;
-  std::optional<wall_time> time;
-  std::vector<sought_partition> partitions;
-  std::optional<std::uint64_t> settled_by_all;
-  std::uint64_t undecided = 0;
-};
-WAYBILL_TABLE(
-    sought_group, "GroupSought", "",
-    {
-        WAYBILL_JSON(topic, "topic"),
-        WAYBILL_JSON(group, "group"),
-        WAYBILL_JSON(dry_run, "dry_run"),
-        WAYBILL_JSON(time, "time").or_null(),
-        WAYBILL_JSON(partitions, "partitions"),
-        WAYBILL_JSON(settled_by_all, "settled_by_all",
-                     "Messages that are not redelivered: all groups had settled them, and neither "
-                     "history nor keep has them")
-            .or_absent(),
-        WAYBILL_JSON(undecided, "undecided",
-                     "At most this many of the skipped messages are undecided transactions"),
-    });
-
-} // namespace
-
-void check_offset(const topic_info& topic, const std::string& typed) {
-  const auto meant = time_like_number(typed);
-  if (meant.empty())
-    return;
-  std::uint64_t end = 0;
-  for (const auto& p : topic.partitions)
-    end = std::max(end, p.next_offset.value);
-  if (std::stoull(typed) > end)
-    throw usage_error{"A plain number is an offset, and topic " + topic.name + " has none beyond " +
-                      grouped(end) + ": for a time write " + meant};
-}
-
-seek_to place_in_log(const std::string& text) {
-  using kind = seek_to::kind;
-  if (text == "earliest" || text == "oldest" || text == "latest")
-    return {text == "latest" ? kind::latest : kind::earliest, {}, {}};
-  if (!text.empty() && text.find_first_not_of("0123456789") == std::string::npos &&
-      text.size() < 20)
-    return {kind::offset, message_offset{std::stoull(text)}, {}};
-  if (const auto at = parse_time(text)) {
-    if (*at > this_moment())
-      throw usage_error{"`" + text + "` is " + told_time(*at) +
-                        ", which is in the future. To seek past the last message, use `latest`."};
-    return {kind::time, {}, *at};
-  }
-  if (const auto span = parse_duration(text))
-    return {kind::time, {}, this_moment() - *span};
-  throw usage_error{"Expected `earliest`, `latest`, an offset such as 1700, a time such as "
-                    "2026-01-31T12:00:00Z or a duration ago such as 2h, not `" +
-                    printable(text, 80) + "`."};
-}
-
-seek_to target_of(const seek_wish& s) {
-  auto target = place_in_log(s.target);
-  target.for_good = s.for_good;
-  target.only_look = s.dry_run;
-  return target;
-}
-
-void check_seek(admin_api& depot, const seek_wish& s, const group_info& group,
+void check_seek(const topic_info& topic, const seek_wish& s, const group_info& group,
                 const seek_to& target) {
-  const auto topic = depot.describe_topic(s.topic);
   expect_leaders(topic, s, group);
   if (target.where == seek_to::kind::offset)
     check_offset(topic, s.target);
@@ -142,10 +69,11 @@ seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& gr
   return all;
 }
 
-std::string way_back_text(admin_api& depot, const seek_wish& s, const seek_effects& all) {
+/// Whether undecided messages were or would be skipped, and how to get back the skipped ones;
+/// empty: there are none.
+std::string way_back_text(const topic_info& topic, const seek_wish& s, const seek_effects& all) {
   if (all.skipped == 0)
     return {};
-  const auto topic = depot.describe_topic(s.topic);
   const auto& retention = topic.retention;
   const auto undecided = all.undecided == 0 ? "" : " " + skipped_undecided_text(all.undecided);
   if (all.back_until == wall_time{})
@@ -159,6 +87,113 @@ std::string way_back_text(admin_api& depot, const seek_wish& s, const seek_effec
   return "Seeking back, as with `waybill group seek " + s.topic + " " + s.group +
          " earliest`, restores them until " + iso_time(all.back_until) +
          (may_go ? ", unless the topic's retention deletes them first." : ".") + undecided;
+}
+
+std::string seek_counts_text(const seek_effects& all, const seek_to& target) {
+  const auto skipped = counted(all.skipped, "message"), again = counted(all.reopened, "message");
+  if (all.skipped + all.reopened == 0)
+    return target.only_look ? "No message would be skipped or delivered again."
+                            : "No message was skipped, and none is delivered again.";
+  return target.only_look ? skipped + " would be skipped, " + again +
+                                " would be delivered again; nothing was changed."
+                          : skipped + " skipped, " + again + " to be delivered again.";
+}
+
+/// @param topic read before `group`, so that new messages are not counted
+seek_report seek_and_report(admin_api& cluster, const seek_wish& s, const topic_info& topic,
+                            const group_info& group, const seek_to& target) {
+  seek_report made{.asked = s, .effects = seek_all(cluster, s, group, target)};
+  made.settled_by_all = count_settled_by_all(topic, group, made.effects);
+  made.says = seek_counts_text(made.effects, target);
+  if (target.where == seek_to::kind::time) {
+    made.time = target.at;
+    made.notes.emplace_back(group.policy.kind == group_kind::offsets
+                                ? "The records' timestamps count."
+                                : "The time of arrival counts.");
+  }
+  made.notes.push_back(way_back_text(topic, s, made.effects));
+  made.notes.push_back(settled_by_all_text(topic, made.settled_by_all));
+  std::erase(made.notes, "");
+  return made;
+}
+
+/// Offsets are printed with commas: `1,041`. None: it is no number.
+std::optional<message_offset> offset_in_text(const std::string& text) {
+  auto digits = text;
+  std::erase(digits, ',');
+  if (digits.empty() || digits.size() >= 20 ||
+      digits.find_first_not_of("0123456789") != std::string::npos)
+    return std::nullopt;
+  const message_offset offset{std::stoull(digits)};
+  return digits == text || grouped(offset.value) == text ? std::optional{offset} : std::nullopt;
+}
+
+struct sought_partition {
+  std::uint32_t partition = 0;
+  sought effect;
+};
+WAYBILL_TABLE(sought_partition, "", "",
+              {WAYBILL_JSON(partition, "partition"), WAYBILL_JSON(effect, "*")});
+
+struct sought_group {
+  std::string_view topic, group;
+  bool dry_run = false;
+  std::optional<wall_time> time;
+  std::vector<sought_partition> partitions;
+  std::optional<std::uint64_t> settled_by_all;
+  std::uint64_t undecided = 0;
+  std::string_view says;
+  std::vector<std::string> notes;
+};
+WAYBILL_TABLE(
+    sought_group, "GroupSought", "",
+    {
+        WAYBILL_JSON(topic, "topic"),
+        WAYBILL_JSON(group, "group"),
+        WAYBILL_JSON(dry_run, "dry_run"),
+        WAYBILL_JSON(time, "time").or_null(),
+        WAYBILL_JSON(partitions, "partitions"),
+        WAYBILL_JSON(settled_by_all, "settled_by_all",
+                     "Messages that are not redelivered: all groups had settled them, and neither "
+                     "history nor keep has them")
+            .or_absent(),
+        WAYBILL_JSON(undecided, "undecided",
+                     "At most this many of the skipped messages are undecided transactions"),
+        WAYBILL_JSON(says, "says", "The outcome, for people"),
+        WAYBILL_JSON(notes, "notes", "The way back, and why messages cannot be replayed"),
+    });
+
+} // namespace
+
+void check_offset(const topic_info& topic, const std::string& typed) {
+  const auto meant = time_like_number(typed);
+  if (meant.empty())
+    return;
+  std::uint64_t end = 0;
+  for (const auto& p : topic.partitions)
+    end = std::max(end, p.next_offset.value);
+  if (std::stoull(typed) > end)
+    throw usage_error{"A plain number is an offset, and topic " + topic.name + " has none beyond " +
+                      grouped(end) + ": for a time write " + meant};
+}
+
+seek_to place_in_log(const std::string& text) {
+  using kind = seek_to::kind;
+  if (text == "earliest" || text == "oldest" || text == "latest")
+    return {text == "latest" ? kind::latest : kind::earliest, {}, {}};
+  if (const auto offset = offset_in_text(text))
+    return {kind::offset, *offset, {}};
+  if (const auto at = parse_time(text)) {
+    if (*at > this_moment())
+      throw usage_error{"`" + text + "` is " + told_time(*at) +
+                        ", which is in the future. To seek past the last message, use `latest`."};
+    return {kind::time, {}, *at};
+  }
+  if (const auto span = parse_duration(text))
+    return {kind::time, {}, this_moment() - *span};
+  throw usage_error{"Expected `earliest`, `latest`, an offset such as 1700, a time such as "
+                    "2026-01-31T12:00:00Z or a duration ago such as 2h, not `" +
+                    printable(text, 80) + "`."};
 }
 
 std::uint64_t count_settled_by_all(const topic_info& topic, const group_info& group,
@@ -193,17 +228,38 @@ std::string settled_by_all_text(const topic_info& topic, std::uint64_t count) {
     return settled + " or purged, and the topic's history does not have them" +
            (history_of_topic(topic).is_cut ? ": a lack of space has shortened it." : ".");
   return settled + (keep > milliseconds{0}
-                        ? " and not kept: --keep is " + to_string(keep) +
+                        ? " and not kept: the minimum retention is " + to_string(keep) +
                               ", and applies only to messages published since it was set."
-                        : "; only a topic with history or `--keep` can replay them.");
+                        : "; only a topic with history or a minimum retention can replay them.");
 }
 
-json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all,
-                 std::optional<std::uint64_t> settled_by_all) {
-  sought_group made{s.topic, s.group, s.dry_run, {}, {}, settled_by_all, all.undecided};
-  if (target.where == seek_to::kind::time)
-    made.time = target.at;
-  for (const auto& [number, effect] : all.partitions)
+seek_report seek_group(admin_api& cluster, const seek_wish& s,
+                       const std::function<void(const seek_report&)>& confirm) {
+  auto target = place_in_log(s.target);
+  target.for_good = s.for_good;
+  const auto topic = cluster.describe_topic(s.topic);
+  const auto group = find_group(cluster, s.topic, s.group);
+  check_seek(topic, s, group, target);
+  if (confirm) {
+    target.only_look = true;
+    confirm(seek_and_report(cluster, s, topic, group, target));
+  }
+  target.only_look = s.dry_run;
+  return seek_and_report(cluster, s, topic, group, target);
+}
+
+json sought_json(const seek_report& report) {
+  const auto& s = report.asked;
+  sought_group made{s.topic,
+                    s.group,
+                    s.dry_run,
+                    report.time,
+                    {},
+                    report.settled_by_all,
+                    report.effects.undecided,
+                    report.says,
+                    report.notes};
+  for (const auto& [number, effect] : report.effects.partitions)
     made.partitions.push_back({number, effect});
   return json_of(made);
 }
@@ -220,7 +276,7 @@ std::string make_group(admin_api& depot, const seek_wish& s, const policy_change
     depot.ensure_group(s.topic, s.group, policy); // another consumer may just have created it
   try {
     const auto all = seek_all(depot, s, find_group(depot, s.topic, s.group), target);
-    const auto back = way_back_text(depot, s, all);
+    const auto back = all.skipped == 0 ? "" : way_back_text(depot.describe_topic(s.topic), s, all);
     const auto replayed = all.reopened == 0 ? ""
                                             : " It gets " + counted(all.reopened, "message") +
                                                   " that other groups have settled.";

@@ -25,17 +25,21 @@ struct seek_effects {
   wall_time back_until = wall_time::max(); ///< the earliest of all partitions
 };
 
-/// @throws usage_error
-[[nodiscard]] seek_to target_of(const seek_wish& s);
-/// @throws usage_error: an offset is no place of this group
-void check_seek(admin_api& depot, const seek_wish& s, const group_info& group,
-                const seek_to& target);
-[[nodiscard]] seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& group,
-                                    const seek_to& target);
-/// Whether undecided messages were or would be skipped, and how to get back the skipped ones;
-/// empty: there are none.
-[[nodiscard]] std::string way_back_text(admin_api& depot, const seek_wish& s,
-                                        const seek_effects& all);
+/// What a seek has done or would do, for the command line and for HTTP.
+struct seek_report {
+  seek_wish asked;
+  std::optional<wall_time> time{}; ///< that the target stands for
+  seek_effects effects{};
+  std::uint64_t settled_by_all = 0;
+  std::string says{};               ///< the counts, as a sentence
+  std::vector<std::string> notes{}; ///< the time, the way back, and what cannot be replayed
+};
+/// @param confirm if set, it is given a dry run first, and throws to prevent the seek
+/// @throws usage_error, client_error
+[[nodiscard]] seek_report seek_group(admin_api& cluster, const seek_wish& s,
+                                     const std::function<void(const seek_report&)>& confirm = {});
+[[nodiscard]] json sought_json(const seek_report& report);
+
 /// How many messages the log has from the places of `all` on, and the group does not get.
 /// @param topic read before `group`, so that new messages are not counted
 /// @param group before the seek
@@ -43,8 +47,6 @@ void check_seek(admin_api& depot, const seek_wish& s, const group_info& group,
                                                  const seek_effects& all);
 /// Why those messages do not come; empty: there are none.
 [[nodiscard]] std::string settled_by_all_text(const topic_info& topic, std::uint64_t count);
-[[nodiscard]] json sought_json(const seek_wish& s, const seek_to& target, const seek_effects& all,
-                               std::optional<std::uint64_t> settled_by_all = {});
 /// Makes the group with its policy, so that it never lacks its filter, and seeks to its place.
 /// @returns a report, to follow the group's name
 std::string make_group(admin_api& depot, const seek_wish& s, const policy_change& policy = {});

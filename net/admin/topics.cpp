@@ -3,6 +3,7 @@
 
 #include "config/amounts.hpp"
 #include "net/admin/requests.hpp"
+#include "storage/model/compaction.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -21,17 +22,6 @@ WAYBILL_TABLE(created_topic, "CreateTopicAnswer", "",
                   WAYBILL_JSON(partitions, "partitions"),
                   WAYBILL_JSON(replicas, "replicas"),
               });
-
-struct changed_topic {
-  const topic_info* topic = nullptr;
-  bool takes_early = false;
-  std::size_t partitions = 0;
-};
-WAYBILL_TABLE(changed_topic, "SetTopicAnswer", "",
-              {WAYBILL_JSON(topic, "*").only("topic retention history_ms replicas"),
-               WAYBILL_JSON(partitions, "partitions"),
-               WAYBILL_JSON(takes_early, "taken_before_their_time",
-                            "Retention by age deletes messages before they are due")});
 
 struct released_producer {
   std::string topic, producer;
@@ -79,6 +69,18 @@ settings_call settings_call_of(const setting_texts& settings) {
   return call;
 }
 
+/// The node would refuse the growth only after it has turned compaction on.
+void refuse_growth_into_compaction(const topic_info& topic, const topic_change& change) {
+  const auto after = expected_settings(settings_of_topic(topic), change.settings);
+  if (after && is_compacted(after->kafka) && change.growth.partitions > topic.partitions.size() &&
+      held_messages(topic) > 0)
+    throw client_error{
+        {ec::rejected, "topic \"" + topic.name +
+                           "\" has messages, so keys that move to new partitions would keep their "
+                           "old values under compaction. Nothing was changed: use `waybill topic "
+                           "create --like` and `waybill copy`"}};
+}
+
 } // namespace
 
 std::size_t first_replicas(const topic_info& topic) {
@@ -118,8 +120,7 @@ WAYBILL_TABLE(
 WAYBILL_TABLE(backlog_line, "", "", {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*")});
 
 void add_topic_schemas(schema_set& to) {
-  to.add<topic_info, partition_details, created_topic, changed_topic, deleted_topic,
-         released_producer>();
+  to.add<topic_info, partition_details, created_topic, deleted_topic, released_producer>();
 }
 
 json topic_json(const topic_info& topic) { return json_of(topic); }
@@ -130,10 +131,6 @@ json partition_json(const std::string& topic, const partition_info& p) {
 
 json created_json(const topic_info& topic) {
   return json_of(created_topic{topic.name, topic.partitions.size(), first_replicas(topic)});
-}
-
-json changed_json(const topic_info& topic) {
-  return json_of(changed_topic{&topic, takes_early(topic), topic.partitions.size()});
 }
 
 void sort_backlog(std::vector<backlog_line>& lines) {
@@ -194,7 +191,10 @@ topic_info change_topic(admin_api& depot, const std::string& name, const topic_c
   if (auto trial = change.growth; trial.partitions > 0) {
     trial.dry_run = true;
     depot.grow_topic(name, trial);
+    refuse_growth_into_compaction(depot.describe_topic(name), change);
   }
+  if (change.dry_run)
+    return depot.describe_topic(name);
   if (change.kept.replicas > 0)
     depot.set_replicas(name, change.kept.replicas, change.kept.allow_single_replica);
   if (call.sets_retention && !call.kafka.configs.empty()) { // they depend on each other

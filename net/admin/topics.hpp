@@ -22,9 +22,8 @@ WAYBILL_HAS_TABLE(partition_details);
 
 [[nodiscard]] json topic_json(const topic_info& topic);
 [[nodiscard]] json partition_json(const std::string& topic, const partition_info& p);
-/// The answers of `topic create` and `topic set`.
+/// The answer of `topic create`.
 [[nodiscard]] json created_json(const topic_info& topic);
-[[nodiscard]] json changed_json(const topic_info& topic);
 
 /// A group's backlog, over all partitions.
 struct backlog_line {
@@ -49,6 +48,7 @@ struct topic_change {
   setting_texts settings{};
   replication_choice kept{}; ///< `replicas` 0: unchanged
   growth_options growth{};   ///< `partitions` 0: unchanged
+  bool dry_run = false;
   [[nodiscard]] bool is_empty() const {
     return settings.empty() && kept.replicas == 0 && growth.partitions == 0;
   }

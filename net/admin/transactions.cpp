@@ -16,11 +16,14 @@ struct listed_transaction {
   std::string_view group, id, user;
   wall_time prepared{};
   milliseconds age{};
+  const open_transaction* whole = nullptr;
 };
 WAYBILL_TABLE(
     listed_transaction, "Transaction", "A prepared message that is not decided yet",
     {
-        WAYBILL_JSON(receipt, "receipt", "Commits or rolls back the message"),
+        WAYBILL_JSON(
+            receipt, "receipt",
+            "Commits or rolls back the message, unless it is a part of a larger transaction"),
         WAYBILL_JSON(message, "message", "The message's id"),
         WAYBILL_JSON(partition, "partition"),
         WAYBILL_JSON(offset, "offset"),
@@ -29,6 +32,7 @@ WAYBILL_TABLE(
         WAYBILL_JSON(user, "user", "Who prepared it"),
         WAYBILL_JSON(prepared, "prepared"),
         WAYBILL_JSON(age, "age_ms"),
+        WAYBILL_JSON(whole, "transaction", "The transaction that the message belongs to"),
     });
 
 struct decided_receipts {
@@ -120,11 +124,11 @@ void list_transactions(admin_api& depot, const transactions_request& request,
   }
 }
 
-json transaction_json(const undecided& t) {
+json transaction_json(const undecided& t, const open_transaction& whole) {
   const auto& r = t.receipt;
   return json_of(listed_transaction{to_string(r), message_id(r.topic, r.partition, r.offset),
-                                    r.partition, r.offset, t.group, t.id, t.user, t.prepared,
-                                    t.age});
+                                    r.partition, r.offset, t.group, t.id, t.user, t.prepared, t.age,
+                                    &whole});
 }
 
 std::string skipped_undecided_text(std::uint64_t count) {

@@ -2,7 +2,7 @@
 // as JSON.
 #pragma once
 
-#include "net/admin/operation.hpp"
+#include "net/admin/open_transactions.hpp"
 
 namespace waybill::admin {
 
@@ -30,7 +30,7 @@ void list_transactions(admin_api& depot, const transactions_request& request,
                        const std::function<bool(const undecided&)>& seen,
                        const std::function<void(std::uint32_t, const failure&)>& absent = {});
 /// The schema `Transaction`.
-[[nodiscard]] json transaction_json(const undecided& transaction);
+[[nodiscard]] json transaction_json(const undecided& message, const open_transaction& whole);
 
 /// The warning of a seek or a purge that skips at most so many undecided messages.
 [[nodiscard]] std::string skipped_undecided_text(std::uint64_t count);

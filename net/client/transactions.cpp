@@ -83,7 +83,10 @@ undecided_page admin_api::list_undecided(const std::string& topic, std::uint32_t
                                  std::move(each.id),
                                  std::move(each.user),
                                  each.prepared,
-                                 each.age});
+                                 each.age,
+                                 each.is_part,
+                                 each.is_in_doubt,
+                                 each.producer_id});
   return page;
 }
 

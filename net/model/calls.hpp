@@ -171,6 +171,8 @@ struct undecided_message {
   std::string group, id, user;
   wall_time prepared{};
   milliseconds age{};
+  bool is_part = false, is_in_doubt = false;
+  std::uint64_t producer_id = 0;
 };
 struct undecided_messages {
   std::vector<undecided_message> transactions;

@@ -110,20 +110,20 @@ WAYBILL_TABLE(
                       "A lease has expired, and it has sent nothing since"),
     });
 
-WAYBILL_TABLE(group_finding, "", "",
-              {
-                  WAYBILL_FIELD(partition, "partition", "partition"),
-                  WAYBILL_FIELD(cause, "cause", "cause")
-                      .one_of("nothing no-leader waits-for-replicas no-consumer consumers-hold "
-                              "fails behind-key waits-for-time held-back slow"),
-                  WAYBILL_FIELD(says, "says", "says"),
-                  WAYBILL_FIELD(command, "command", "command",
-                                "A command to run; empty if there is none"),
-                  WAYBILL_FIELD(messages, "messages", "messages"),
-                  WAYBILL_WIRE(first, "first").sent_with("hasFirst"),
-                  WAYBILL_FIELD(since, "since", "since").or_null(),
-                  WAYBILL_FIELD(consumers, "consumers", "consumers"),
-              });
+WAYBILL_TABLE(
+    group_finding, "", "",
+    {
+        WAYBILL_FIELD(partition, "partition", "partition"),
+        WAYBILL_FIELD(cause, "cause", "cause")
+            .one_of("nothing no-leader waits-for-replicas no-consumer consumers-hold "
+                    "fails behind-key waits-for-time held-back slow waits-for-transaction"),
+        WAYBILL_FIELD(says, "says", "says"),
+        WAYBILL_FIELD(command, "command", "command", "A command to run; empty if there is none"),
+        WAYBILL_FIELD(messages, "messages", "messages"),
+        WAYBILL_WIRE(first, "first").sent_with("hasFirst"),
+        WAYBILL_FIELD(since, "since", "since").or_null(),
+        WAYBILL_FIELD(consumers, "consumers", "consumers"),
+    });
 
 WAYBILL_TABLE(seek_to, "", "",
               {

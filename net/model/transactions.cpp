@@ -46,6 +46,9 @@ WAYBILL_TABLE(undecided_message, "", "",
                   WAYBILL_WIRE(user, "user"),
                   WAYBILL_WIRE(prepared, "prepared"),
                   WAYBILL_WIRE(age, "ageMs"),
+                  WAYBILL_WIRE(is_part, "isPart"),
+                  WAYBILL_WIRE(is_in_doubt, "inDoubt"),
+                  WAYBILL_WIRE(producer_id, "producerId"),
               });
 WAYBILL_TABLE(undecided_messages, "", "",
               {

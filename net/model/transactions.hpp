@@ -27,7 +27,10 @@ struct undecided {
   std::string group, id; ///< as given to `prepare`
   std::string user;      ///< who opened the producer
   wall_time prepared{};
-  milliseconds age{}; ///< by the leader's clock
+  milliseconds age{};            ///< by the leader's clock
+  bool is_part = false;          ///< of a transaction across partitions, whose receipt is `id`
+  bool is_in_doubt = false;      ///< such a transaction, or its part, awaits an operator's decision
+  std::uint64_t producer_id = 0; ///< of Kafka's producer; 0: none
 };
 /// Which undecided messages to list.
 struct undecided_options {

@@ -66,9 +66,11 @@ def other_grants_do_not_suffice(served: Served, admin: User) -> None:
     reader = User(served, "reader", "--consume", "orders/*", "--monitor", "orders", "--publish", "other")
     receipt = admin.prepare("c2")
     reader.may_not_decide(receipt)
-    reader.is_refused("transaction", "list", "orders")
+    must("`monitor` lists all", reader.undecided() == {"c2": "admin"}, reader.undecided())
+    consumer = User(served, "consumer", "--consume", "orders/*")
+    consumer.is_refused("transaction", "list", "orders")
     reader.is_refused("publish", "orders", "--body", "x", "--prepare", "shop/x")
-    reader.api.refused(403, "not_allowed", "GET", TRANSACTIONS)
+    consumer.api.refused(403, "not_allowed", "GET", TRANSACTIONS)
     admin.waybill.call("transaction", "rollback", receipt)
 
 

@@ -42,6 +42,7 @@ export class Depot {
   private servers = "";
   private process?: ChildProcess;
   private readonly programs: string;
+  private readonly endings: (() => Promise<unknown>)[] = [];
 
   constructor(programs: string) {
     this.programs = path.resolve(programs);
@@ -52,11 +53,23 @@ export class Depot {
     const log = fs.openSync(path.join(this.folder, `${program}.log`), "a");
     const child = spawn(path.join(this.programs, program, program), words, {
       cwd: this.folder,
+      env: { ...process.env, TZ: "Pacific/Auckland" }, // never the browser's
       stdio: ["ignore", "pipe", log],
     });
+    return (this.process = this.owned(child));
+  }
+
+  private owned(child: ChildProcess): ChildProcess {
     const ended = once(child, "exit");
-    atEnd(() => (child.kill(), ended));
-    return (this.process = child);
+    const end = () => (child.kill(), ended);
+    this.endings.unshift(end);
+    atEnd(end);
+    return child;
+  }
+
+  /** Ends its processes now, so that they take no time from later tests. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const end of this.endings) await end();
   }
 
   /** To a node that is alone. */
@@ -84,13 +97,14 @@ export class Depot {
     return this.ready();
   }
 
-  async cluster(): Promise<this> {
+  async cluster(...flags: string[]): Promise<this> {
     const up = this.start("waybill", [
       "cluster",
       "up",
       "--json",
       "--waybilld",
       path.join(this.programs, "waybilld/waybilld"),
+      ...flags,
     ]);
     assert.ok(up.stdout);
     const lines = readline.createInterface(up.stdout);
@@ -104,13 +118,20 @@ export class Depot {
     return this.ready();
   }
 
+  private get shell() {
+    const PATH = `${path.join(this.programs, "waybill")}:${process.env.PATH}`;
+    return { cwd: this.folder, env: { PATH, HOME: this.folder, LANG: "C.UTF-8", WAYBILL_SERVERS: this.servers } };
+  }
+
+  /** Starts a command that keeps running. */
+  begin(line: string): ChildProcess {
+    return this.owned(spawn("bash", ["-c", `exec ${line}`], { ...this.shell, stdio: "ignore" }));
+  }
+
   /** Runs a line as a person would, in this depot's folder. It must succeed. @returns what it has printed */
   async bash(line: string): Promise<string> {
-    const PATH = `${path.join(this.programs, "waybill")}:${process.env.PATH}`;
-    const env = { PATH, HOME: this.folder, LANG: "C.UTF-8", WAYBILL_SERVERS: this.servers };
     const running = promisify(execFile)("bash", ["-e", "-o", "pipefail", "-c", line], {
-      cwd: this.folder,
-      env,
+      ...this.shell,
       timeout: 60_000,
     });
     running.child.stdin?.end();

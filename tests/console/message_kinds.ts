@@ -47,7 +47,7 @@ export const messageKinds: Tests = {
     await picture(scene, "group-with-filter");
 
     await follow(figure(page, "Undecided"), "2");
-    await sees(row(page, markup), /sales\/0\/3 shop .* [\d.]+ m?s /);
+    await sees(row(page, markup), /sales\/0\/3 .* shop .* [\d.]+ m?s /);
     await axeFindsNothing(page);
     await picture(scene, "undecided-transactions");
     await press(row(page, "order-1"), "Roll back …");

@@ -35,7 +35,12 @@ export const questions: Tests = {
     await sees(figure(page, "Time to drain"), "never");
     await sees(figure(page, "Consumers"), /^1$/);
     const stuck = card(page, "Diagnosis").getByRole("listitem").filter({ hasText: "Stuck consumers" });
-    await sees(stuck, new RegExp(`hold ${heldCount} messages without acking.* crm-7 .*since .* orders/\\d/\\d+`));
+    await sees(
+      stuck,
+      new RegExp(
+        `crm-7 has held \\d+ messages since .* ${heldCount} messages.* orders/\\d/\\d+|crm-7 has held ${heldCount} messages since .* orders/\\d/\\d+`,
+      ),
+    );
     assert.equal(await stuck.count(), 1);
     await sees(row(card(page, "Consumers"), "crm-7"), ` ${heldCount} `);
     await page.getByText("Show as a table").click();
@@ -46,7 +51,7 @@ export const questions: Tests = {
   async "a group without consumers has one explanation for all its partitions"({ page, depot }) {
     await depot.bash("waybill group set orders idle --attempts 5");
     await page.goto(`${depot.origin}/topics/orders/groups/idle`);
-    await sees(card(page, "Diagnosis"), /No consumer .* \d+ messages.* All 3 partitions/);
+    await sees(card(page, "Diagnosis"), /No consumer .* \d+ messages.* The same in 2 other partitions/);
     assert.equal(await card(page, "Diagnosis").getByRole("listitem").count(), 1);
     await depot.bash("waybill group delete orders idle --yes");
   },
@@ -197,13 +202,14 @@ export const questions: Tests = {
     await answer("Change", "Attempts", "7", "Change");
     await sees(card(page, "Settings"), "Attempts 7");
     await answer("Seek", "earliest", "latest", "Dry run");
-    await sees(page.getByRole("dialog"), "Dry run: 1 message skipped");
+    await sees(page.getByRole("dialog"), "1 message would be skipped");
     await press(page.getByRole("dialog"), "Seek");
     await sees(figure(page, "Lag"), /^0/);
     await answer("Delete group", "Type", "testers", "Delete the group");
     await sees(card(page, "Groups"), "no group yet");
-    await answer("Change", "Minimum retention", "2h", "Change");
-    await sees(card(page, "Settings"), "2 h old");
+    await answer("Change", "Minimum retention", "2h", "Review");
+    await press(page.getByRole("dialog"), "Change");
+    await sees(card(page, "Settings"), "are kept for 2h");
     await answer("Purge", "Type", "trial", "Purge the messages");
     await sees(card(page, "Danger zone"), "purged");
     await answer("Delete topic", "Type", "trial", "Delete the topic");

@@ -10,10 +10,14 @@ import { daily, dailyAlone } from "./daily";
 import { Depot } from "./depot";
 import { doors } from "./doors";
 import { failure, picture } from "./failure";
+import { kafkaTransactions } from "./kafka_transactions";
 import { messageKinds } from "./message_kinds";
+import { positions } from "./positions";
 import { questions } from "./questions";
 import type { Tests } from "./scene";
 import { openShop } from "./shop";
+import { topicSettings } from "./topic_settings";
+import { verdicts } from "./verdicts";
 import { ways } from "./ways";
 
 const options = optionsOf(
@@ -53,8 +57,17 @@ await run(async () => {
     await page.close();
   };
   await Promise.all([
-    inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts }),
-    inTurn({ ...doors, ...dailyAlone, ...messageKinds, ...amqpScreens, ...brokersTerms }),
+    inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts, ...verdicts }),
+    inTurn({
+      ...doors,
+      ...dailyAlone,
+      ...messageKinds,
+      ...amqpScreens,
+      ...brokersTerms,
+      ...kafkaTransactions,
+      ...positions,
+      ...topicSettings,
+    }),
   ]);
   await inTurn(failure);
   assert.ok(passed > 0 && failed === 0, `${failed} of ${passed + failed} tests have failed`);

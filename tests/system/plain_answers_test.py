@@ -37,7 +37,7 @@ def settled_messages_are_explained(cli: programs.CommandLine) -> None:
     cli.call("topic", "create", "replay", "--partitions", "2", "--history", "0")
     cli.call("publish", "replay", lines="abc")
     cli.call("consume", "replay", "-g", "billing", "-n", "3")
-    reason = "3 messages were settled by every group; only a topic with history or `--keep` can replay them"
+    reason = "3 messages were settled by every group; only a topic with history or a minimum retention can replay them"
     says(cli, ["consume", "replay", "-g", "analytics", "--from", "earliest", "--idle-exit", "100ms"], 0, reason)
     says(cli, ["group", "seek", "replay", "billing", "earliest"], 0, reason)
     must("a seek that misses nothing says nothing", "settled" not in cli.call("group", "seek", "replay", "billing", "latest"))

@@ -2,6 +2,7 @@
 #include "actors/figures/desk/gatherer.hpp"
 
 #include "actors/figures/figures_board.hpp"
+#include "actors/figures/stop_survey.hpp"
 
 namespace waybill {
 
@@ -9,6 +10,7 @@ namespace {
 
 constexpr milliseconds round_lasts_max{450};
 constexpr milliseconds parts_within{350};
+constexpr milliseconds running_age_max{2'000};
 constexpr std::size_t records_each_round = 200;
 
 } // namespace
@@ -40,6 +42,7 @@ void figures_gatherer::begin_round() {
     read_records(open);
     scope_.ask<node_list>(partitions, with_nodes, atom::nodes_v);
   };
+  read_running(open);
   scope_.ask<topic_list>(partitions, with_topics, atom::list_v);
 }
 
@@ -95,13 +98,37 @@ void figures_gatherer::read_records(const round& open) {
   }
 }
 
+/// Only an answer shows that ZooKeeper works: its session outlasts a silence for many seconds.
+void figures_gatherer::read_running(const round& open) {
+  if (!scope_.node->cluster.is_clustered || std::exchange(awaits_running_, true))
+    return;
+  const auto take = [this, open, asked = begun_.steady](const result<versioned_list>& records) {
+    awaits_running_ = false;
+    running_asked_ = asked;
+    running_ = records ? result<running_nodes>{running_nodes_in(*records)} : records.error();
+  };
+  scope_.ask<versioned_list>(scope_.find<coordinator_actor>(role::coordinator), take, atom::list_v,
+                             std::string{node_prefix});
+}
+
+result<running_nodes> figures_gatherer::running_now() const {
+  if (!scope_.node->cluster.is_clustered)
+    return running_nodes{{scope_.node->node, scope_.node->process}};
+  if (running_ && (!running_asked_ || begun_.steady - *running_asked_ > running_age_max))
+    return failure{ec::timed_out, "ZooKeeper has not answered node " + scope_.node->node + " yet"};
+  return running_;
+}
+
 void figures_gatherer::end_round() {
   late_.insert(asked_.begin(), asked_.end());
   if (std::ranges::any_of(nodes_, std::not_fn(&node_view::reachable)))
     for (const auto& [node, peer] : scope_.node->figures->view().peers)
       table_.miss(node, peer.lost);
-  if (topics_)
-    picture_ = std::make_shared<const cluster_picture>(table_.draw(*topics_, nodes_, begun_));
+  if (topics_) {
+    auto drawn = table_.draw(*topics_, nodes_, begun_);
+    drawn.running = running_now();
+    picture_ = std::make_shared<const cluster_picture>(std::move(drawn));
+  }
   pictured_ = begun_.steady;
   for (auto& each : std::exchange(waiting_, {}))
     if (each.since > pictured_)

@@ -29,6 +29,8 @@ private:
   void ask_nodes(const round& open);
   void ask_node(const node_view& node, const round& open);
   void read_records(const round& open);
+  void read_running(const round& open);
+  [[nodiscard]] result<running_nodes> running_now() const;
   void end_round();
   [[nodiscard]] figures_source_actor source_of(const node_view& node) const;
 
@@ -44,6 +46,9 @@ private:
   std::set<std::string> late_;
   std::weak_ptr<const void> reading_; ///< lives while the coordinator is asked
   std::size_t next_record_ = 0;       ///< among the partitions without a leader
+  result<running_nodes> running_ = running_nodes{};
+  std::optional<milliseconds> running_asked_; ///< when `running_` was asked for
+  bool awaits_running_ = false;
 };
 
 } // namespace waybill

@@ -133,6 +133,11 @@ caf::result<finding> lookup_desk::explain(const std::string& group) const {
   facts.passed = leases.passed_limits(group);
   const auto fill = leases.fill_of(group);
   facts.pace = gauges_.of(group).pace.at(fill->settled, fill->unsettled, now.steady);
+  facts.without_settling = gauges_.of(group).settling.waited(fill->settled, now.steady);
+  if (const auto first = groups.transactions().next_undecided({})) {
+    facts.first_undecided = first->first;
+    facts.undecided_since = first->second.prepared;
+  }
   if (facts.state.policy.kind == group_kind::offsets)
     if (const auto end = served_.fetches(now).high_watermark();
         end < leader_.state().next_offset() && facts.state.committed <= end)
@@ -141,7 +146,10 @@ caf::result<finding> lookup_desk::explain(const std::string& group) const {
     facts.gate_partition = gate->partition;
     facts.gate_message = gate->message;
   }
-  return diagnose(facts);
+  auto found = diagnose(facts);
+  if (found.why == finding::cause::waits_for_transaction && !served_.context().has_version_0_4())
+    found.why = finding::cause::waits_for_time; // a node of 0.3.0 could not read the answer
+  return found;
 }
 
 // ---- The store ----------------------------------------------------------------------------------

@@ -3,6 +3,7 @@
 
 #include "config/placement.hpp"
 #include "storage/model/namesakes.hpp"
+#include "storage/model/transaction_records.hpp"
 #include "storage/model/trash.hpp"
 #include "storage/model/types.hpp"
 
@@ -43,7 +44,8 @@ bool covers(const grant& given, const need& what) {
     return !given.topic.starts_with(vhost_topics);
   if (what.what == enter)
     return given.topic.starts_with(what.topic) || is_over(given, what.topic + "*");
-  if (looks && given.topic == "*" && what.topic.starts_with(vhost_topics))
+  if (looks && given.topic == "*" &&
+      (what.topic.starts_with(vhost_topics) || what.topic == transactions_topic))
     return what.what == know || what.what == see_group || what.what == look;
   if (!is_over(given, what.topic))
     return false;

@@ -208,7 +208,9 @@ constexpr std::array kinds{
     alarm_kind{"transaction-undecided",
                "A prepared message has waited for its decision for longer than "
                "delivery.undecided-alarm-after.",
-               "Start the producer group's checker, for example `waybill transaction check`. Or "
+               "Find it with `waybill transaction list`. One across partitions, such as Kafka's, "
+               "ends at its timeout, or by a rollback. For a prepared message, start the producer "
+               "group's checker, for example `waybill transaction check`. Or "
                "look the outcome up, and run `waybill transaction commit` or `waybill transaction "
                "rollback`."},
     alarm_kind{"transaction-conflict",

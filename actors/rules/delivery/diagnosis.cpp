@@ -180,11 +180,24 @@ found behind_gate(const group_facts& f) {
                  f.state.oldest};
 }
 
+/// @param effect a sentence. @pre there is an undecided message
+finding behind_transaction(const group_facts& f, const std::string& effect) {
+  return {cause::waits_for_transaction,
+          effect + " The oldest undecided message, " + id_of(f, *f.first_undecided) +
+              ", has waited for its transaction since " + iso_time(f.undecided_since) + ".",
+          command("transaction list", f.topic),
+          f.state.ready + f.state.undecided,
+          f.first_undecided,
+          f.undecided_since};
+}
+
 found behind_key(const group_facts& f) {
   const auto& g = f.state;
   if (g.behind == 0 || g.behind < g.ready || !f.first)
     return std::nullopt;
   const bool may_be_undecided = g.undecided > 0;
+  if (may_be_undecided && f.first_undecided && g.leased + g.delayed == 0)
+    return behind_transaction(f, waits(g.behind) + " behind an undecided one with the same key.");
   return finding{cause::behind_key,
                  waits(g.behind) + " behind an earlier message with the same key" +
                      (may_be_undecided
@@ -227,6 +240,8 @@ std::string pace_text(const group_facts& f) {
   };
   const auto& [coming, settled] = *f.pace;
   const auto text = " " + a_second(settled) + " are settled and " + a_second(coming) + " arrive";
+  if (settled == 0) // more consumers help only if the present ones work
+    return text + ".";
   const auto faster = settled - coming;
   if (faster < 0.5)
     return text + ": more consumers are needed.";
@@ -270,38 +285,52 @@ finding nothing(const group_facts& f) {
   return what;
 }
 
+/// Some transaction is always open in a busy topic. A young one is not the cause while the group
+/// has earlier messages to read.
+found at_fetch_stop(const group_facts& f) {
+  if (!f.fetch_stops_at)
+    return std::nullopt;
+  const auto& g = f.state;
+  const bool has_earlier = f.first && *f.first < *f.fetch_stops_at;
+  const auto stop = id_of(f, *f.fetch_stops_at);
+  if (f.fetch_stops_at == f.first_undecided) {
+    if (has_earlier && f.now - f.undecided_since < fresh)
+      return std::nullopt;
+    return behind_transaction(
+        f, "Kafka's consumers get no later message until a transaction is decided.");
+  }
+  if (has_earlier && g.consumers == 0)
+    return std::nullopt;
+  return finding{cause::waits_for_time,
+                 "Kafka's consumers get nothing from " + stop +
+                     " on until that message is due. `waybill topic set --fetch-ignores-times` "
+                     "lets them pass delayed messages.",
+                 command("trace", stop), g.ready + g.delayed + g.undecided, f.fetch_stops_at};
+}
+
 /// Kafka's consumers hold no leases, so the leader sees only their commits.
-std::optional<finding> by_offsets(const group_facts& f) {
+found by_offsets(const group_facts& f) {
   const auto& g = f.state;
   if (g.policy.kind != group_kind::offsets)
     return std::nullopt;
-  const auto left = g.ready + g.delayed + g.undecided;
-  if (g.consumers == 0 && g.ready > 0 && !f.fetch_stops_at)
-    return finding{cause::no_consumer,
-                   waits(g.ready) + oldest(f) + "; no Kafka consumer is a member of the group.",
-                   describe_group(f),
-                   g.ready,
-                   f.first,
+  if (auto stopped = at_fetch_stop(f))
+    return stopped;
+  const auto lagging = [&](cause why, const std::string& rest) {
+    return finding{why,     waits(g.ready) + oldest(f) + rest, describe_group(f), g.ready, f.first,
                    g.oldest};
-  if (f.fetch_stops_at)
-    return finding{
-        cause::waits_for_time,
-        "Kafka's consumers get nothing from " +
-            message_id(f.topic, f.partition, *f.fetch_stops_at) +
-            " on until that message is due, or its transaction is decided. `waybill topic "
-            "set --fetch-ignores-times` lets them pass delayed messages.",
-        command("trace", message_id(f.topic, f.partition, *f.fetch_stops_at)), left,
-        f.fetch_stops_at};
+  };
+  if (g.consumers == 0 && g.ready > 0)
+    return lagging(cause::no_consumer, "; no Kafka consumer is a member of the group.");
   if (g.ready == 0 || (g.oldest != wall_time{} && f.now - g.oldest < fresh))
     return nothing(f);
-  return finding{cause::slow,
-                 waits(g.ready) + oldest(f) + "; Kafka's consumers have committed " +
+  if (f.without_settling >= holds_after)
+    return lagging(cause::consumers_hold, "; the group's members have committed nothing since " +
+                                              iso_time(f.now - f.without_settling) +
+                                              ": check that they poll and commit.");
+  return lagging(cause::slow,
+                 "; Kafka's consumers have committed " +
                      (g.committed ? "offset " + std::to_string(g.committed->value) : "nothing") +
-                     "." + (f.pace ? pace_text(f) : ""),
-                 describe_group(f),
-                 g.ready,
-                 f.first,
-                 g.oldest};
+                     "." + (f.pace ? pace_text(f) : ""));
 }
 
 /// Reasons that differ only in digits get the same shape: `timeout calling 10.0.0.7`.
@@ -351,10 +380,10 @@ failures_by_reason(const std::map<message_offset, attempts_state>& attempts) {
 }
 
 std::string_view to_string(finding::cause why) noexcept {
-  static constexpr std::array<std::string_view, 11> words{
+  static constexpr std::array<std::string_view, 12> words{
       "unknown",        "nothing",        "no-leader", "waits-for-replicas",
       "no-consumer",    "consumers-hold", "fails",     "behind-key",
-      "waits-for-time", "held-back",      "slow"};
+      "waits-for-time", "held-back",      "slow",      "waits-for-transaction"};
   const auto number = static_cast<std::size_t>(why);
   return number < words.size() ? words[number] : words.front();
 }

@@ -39,6 +39,9 @@ struct group_facts {
   std::optional<message_offset> fetch_stops_at{}; ///< a delayed or undecided message
   std::optional<std::uint32_t> gate_partition{};  ///< as in `closed_gate`, like the next
   std::optional<message_offset> gate_message{};
+  std::optional<message_offset> first_undecided{};
+  wall_time undecided_since{};     ///< of `first_undecided`
+  milliseconds without_settling{}; ///< how long messages have been due, and none was settled
 };
 
 /// The result of a diagnosis, in words for people.
@@ -52,8 +55,9 @@ struct finding {
     fails,          ///< with one reason, again and again
     behind_key,     ///< behind a message of their key
     waits_for_time,
-    held_back, ///< by a limit
-    slow       ///< more messages arrive than are settled, or there is a backlog
+    held_back,            ///< by a limit
+    slow,                 ///< more messages arrive than are settled, or there is a backlog
+    waits_for_transaction ///< `first` is its message. Since cluster version 12
   };
   cause why = cause::nothing;
   std::string says;           ///< sentences

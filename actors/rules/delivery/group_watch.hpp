@@ -45,6 +45,10 @@ public:
   [[nodiscard]] std::optional<milliseconds> next() const noexcept { return next_; }
   /// Since when the group is stuck, as far as the looks show. @pre `is_stuck()`
   [[nodiscard]] milliseconds since() const { return *since_; }
+  /// How long messages have been due while none was settled. @param settled as in `figures`, now
+  [[nodiscard]] milliseconds waited(std::uint64_t settled, milliseconds now) const {
+    return since_ && settled == settled_ ? now - *since_ : milliseconds{0};
+  }
 
 private:
   milliseconds after_;

@@ -64,6 +64,25 @@ std::string to_text(const std::string& node, std::span<const waits_without> wait
   return text;
 }
 
+stop_verdict judge_stop(const std::string& node, const stop_facts& facts) {
+  if (!facts.running)
+    return {false, "Unknown: " + facts.running.error().detail + ".\n"};
+  if (!facts.running->contains(node))
+    return {false, "Unknown: node " + node + " has no session with ZooKeeper.\n"};
+  auto away = facts.away;
+  for (const auto& each : facts.standings)
+    for (const auto& member : each.in_sync)
+      if (!facts.running->contains(member)) // links notice later
+        away.insert(member);
+  auto waiting = waiting_without(node, facts.standings, away);
+  if (waiting.empty() && !facts.unreported.empty())
+    return {false, "Unknown: no node can currently report which nodes have " + facts.unreported +
+                       ". Try again.\n"};
+  std::ranges::sort(waiting, {}, &waits_without::partition);
+  return {waiting.empty(), to_text(node, waiting),
+          !waiting.empty() && std::ranges::all_of(waiting, &waits_without::is_alone)};
+}
+
 bool must_wait_for(const stop_reservation& held, const std::string& node,
                    const running_nodes& running, wall_time now) {
   const auto holder = running.find(held.node);

@@ -2,6 +2,7 @@
 // before each step. Pure. Source: docs/internals/replication.md.
 #pragma once
 
+#include "storage/model/error.hpp"
 #include "storage/model/types.hpp"
 
 #include <chrono>
@@ -42,6 +43,24 @@ struct waits_without {
 
 /// The process of each node that has a session with the coordinator.
 using running_nodes = std::map<std::string, process_id>;
+
+/// All that decides whether a node can stop.
+struct stop_facts {
+  /// Or why the coordinator cannot tell. Without it, no leader can be replaced.
+  result<running_nodes> running = running_nodes{};
+  std::set<std::string> away{}; ///< nodes that cannot be reached
+  std::vector<replica_standing> standings{};
+  std::string unreported{}; ///< a partition whose standing is old or missing; empty: none
+};
+
+struct stop_verdict {
+  bool can_stop = false;
+  std::string text;      ///< lines for people: why not, or that it can
+  bool is_final = false; ///< it cannot, and waiting does not help
+};
+
+/// The one judgement behind `waybill node can-stop`, the health checks and the console.
+[[nodiscard]] stop_verdict judge_stop(const std::string& node, const stop_facts& facts);
 
 /// A node has been told that it can stop, and has not stopped yet. Without this, two nodes that ask
 /// at once would each count on the other.

@@ -423,7 +423,7 @@ void group_desk::append_seek(const std::string& group, message_offset place,
   const auto& bounds = context_.bounds().delivery;
   if (const auto why = context_.closed())
     return answer(*why);
-  if (!target.only_look && context_.leases().has_holds(group))
+  if (context_.leases().has_holds(group))
     return answer(context_.held_by_transaction(group));
   group_record record{group_action::seek, group, {}, place};
   if (!target.for_good)
@@ -439,9 +439,6 @@ void group_desk::append_seek(const std::string& group, message_offset place,
   const auto effect = context_.groups().effect_of(record, *unloaded);
   if (!effect)
     return answer(*context_.no_group(group));
-  if (target.only_look)
-    return answer(seek_result{place, effect->skipped, effect->reopened,
-                              effect->skipped > 0 ? record.kept_until : wall_time{}});
   if (!target.for_good && effect->skipped > 0 && effect->skipped_ranges > bounds.skipped_ranges_max)
     return answer(failure{
         ec::limit_reached,
@@ -450,6 +447,9 @@ void group_desk::append_seek(const std::string& group, message_offset place,
             context_.lead().subject() + ", and delivery.skipped-ranges-max allows " +
             std::to_string(bounds.skipped_ranges_max) +
             ": seek back to some of them, or skip permanently (`waybill group seek --permanent`)"});
+  if (target.only_look)
+    return answer(seek_result{place, effect->skipped, effect->reopened,
+                              effect->skipped > 0 ? record.kept_until : wall_time{}});
   if (const auto loaded = context_.lead().rollbacks().load_from(place); !loaded)
     return answer(loaded.error());
   context_.append(

@@ -115,6 +115,8 @@ struct listed_transaction {
   std::string group, id, user;
   wall_time prepared{};
   milliseconds age{};
+  bool is_part = false, is_in_doubt = false; ///< as in `undecided`, like the next
+  std::uint64_t producer_id = 0;
 };
 struct undecided_list {
   std::vector<listed_transaction> transactions{}; ///< ascending

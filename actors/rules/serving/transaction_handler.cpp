@@ -150,6 +150,22 @@ std::string transaction_handler::id_of(message_offset offset) const {
   return message_id(terms.topic, terms.partition.number, offset);
 }
 
+void transaction_handler::add_whole(listed_transaction& row) const {
+  if (const auto anchor = table().home().all().find(row.offset);
+      anchor != table().home().all().end()) {
+    const auto& whole = anchor->second;
+    row.is_in_doubt = whole.is_in_doubt;
+    row.producer_id = whole.producer.id;
+    if (whole.named == name_kind::producer) // the anchor has no room for a long name
+      row.id = whole.name;
+  } else if (!table().undecided().contains(row.offset)) {
+    const auto& part = *table().parts().range_from(row.offset).part;
+    row.is_part = true;
+    row.is_in_doubt = parts_.is_orphan(part.id);
+    row.producer_id = part.producer.id;
+  }
+}
+
 void transaction_handler::list(const undecided_request& request,
                                const answer_to<undecided_list>& answer) const {
   auto& lead = context_.lead();
@@ -171,8 +187,8 @@ void transaction_handler::list(const undecided_request& request,
     found.more = found.transactions.size() == most;
     found.next = found.more ? offset : after(offset);
     if (!found.more)
-      found.transactions.push_back(
-          {offset, each.entry, each.name.group, each.name.id, each.user, each.prepared, age});
+      add_whole(found.transactions.emplace_back(offset, each.entry, each.name.group, each.name.id,
+                                                each.user, each.prepared, age));
   }
   answer(std::move(found));
 }

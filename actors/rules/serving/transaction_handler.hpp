@@ -54,6 +54,8 @@ private:
   /// @param effect of the entry that the call has waited for
   void finish(call& done, const decision_record& effect) const;
   [[nodiscard]] std::optional<failure> objection_to(const accepted_decision& decision) const;
+  /// Fills in what is known of a transaction across partitions.
+  void add_whole(listed_transaction& row) const;
   [[nodiscard]] std::string id_of(message_offset offset) const;
   [[nodiscard]] const transaction_table& table() const { return context_.groups().transactions(); }
 

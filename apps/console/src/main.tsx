@@ -11,10 +11,8 @@ import { Announcer, OutageBar, Top } from "./frame/top";
 import { UndoBar } from "./parts/undo";
 import { Alarms } from "./screens/alarms";
 import { Connections, Consumers } from "./screens/clients";
-import { Group } from "./screens/group";
 import { DeadLetters, Groups } from "./screens/groups";
 import { Overview } from "./screens/overview";
-import { Topic } from "./screens/topic";
 import { Topics } from "./screens/topics";
 
 type Deferred = typeof import("./screens/deferred");
@@ -39,9 +37,9 @@ const deferred = (name: keyof Deferred) =>
 const screens: Record<ScreenName, FunctionComponent<Names>> = {
   overview: Overview,
   topics: Topics,
-  topic: Topic,
+  topic: deferred("Topic"),
   groups: Groups,
-  group: Group,
+  group: deferred("Group"),
   messages: deferred("Messages"),
   message: deferred("Message"),
   publish: deferred("Publish"),

@@ -247,11 +247,12 @@ status describe(context& c, const group_settings& s) {
 }
 
 status why(context& c, const group_settings& s) {
-  const auto partitions = c.connect().explain_group(s.topic, s.group);
+  client cluster = c.connect();
+  const auto partitions = cluster.explain_group(s.topic, s.group);
   std::string lines;
   for (const auto& each : partitions)
     lines += json_line(why_json(s.topic, s.group, each));
-  print(c.json_wanted ? lines : why_text(s.topic, partitions));
+  print(c.json_wanted ? lines : why_text(s.topic, diagnosis_of(cluster, s.topic, partitions)));
   return status::done;
 }
 

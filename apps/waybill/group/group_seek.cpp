@@ -21,60 +21,39 @@ struct seek_settings : seek_wish {
   bool yes = false;
 };
 
-/// Asks a user at a terminal before any unread message is skipped.
-void ask_before_seek(client& depot, const seek_settings& s, const group_info& group,
-                     seek_to target) {
-  if (s.yes || ::isatty(STDIN_FILENO) != 1 || ::isatty(STDERR_FILENO) != 1)
-    return;
-  target.only_look = true;
-  const auto all = seek_all(depot, s, group, target);
-  if (all.skipped > 0 &&
+void ask_before_seek(const seek_report& trial) {
+  const auto& s = trial.asked;
+  if (trial.effects.skipped > 0 &&
       !confirmed_by_user("Group " + s.group + " of topic " + s.topic + " would skip " +
-                         counted(all.skipped, "message") + " that it has not read. " +
-                         way_back_text(depot, s, all)))
+                         counted(trial.effects.skipped, "message") + " that it has not read. " +
+                         joined(trial.notes, " ")))
     throw client_error{{ec::not_allowed, "Group " + s.group + " was not moved."}};
 }
 
-/// How an ambiguous target was understood; empty: the target is plain.
-std::string sought_time_text(const group_info& group, const seek_to& target) {
-  if (target.where != seek_to::kind::time)
-    return {};
-  return "From " + told_time(target.at) + " on. " +
-         (group.policy.kind == group_kind::offsets ? "The records' timestamps count.\n"
-                                                   : "The time of arrival counts.\n");
-}
-
-std::string sought_text(const seek_settings& s, const std::string& time_text,
-                        const seek_effects& all, const std::string& back) {
+std::string sought_text(const seek_report& report) {
   table t{{{"PARTITION", align::right},
            {"OFFSET", align::right},
            {"SKIPPED", align::right},
            {"REPLAYED", align::right}}};
-  for (const auto& [number, done] : all.partitions)
+  for (const auto& [number, done] : report.effects.partitions)
     t.add({std::to_string(number), grouped(done.offset.value), grouped(done.skipped),
            grouped(done.reopened)});
-  const auto skipped = counted(all.skipped, "message");
-  const auto again = counted(all.reopened, "message");
-  return t.text() + "\n" + time_text + "Group " + s.group + " of topic " + s.topic + ": " +
-         (s.dry_run ? skipped + " would be skipped, " + again +
-                          " would be delivered again; nothing was changed."
-                    : skipped + " skipped, " + again + " to be delivered again.") +
-         (back.empty() ? "" : "\n" + back) + "\n";
+  auto text = t.text() + "\nGroup " + report.asked.group + " of topic " + report.asked.topic +
+              ": " + report.says + "\n";
+  if (report.time)
+    text += "From " + told_time(*report.time) + " on. ";
+  for (const auto& each : report.notes)
+    text += each + "\n";
+  return text;
 }
 
-status seek_group(context& c, const seek_settings& s) {
-  const auto target = target_of(s);
-  client depot = c.connect();
-  const auto topic = depot.describe_topic(s.topic);
-  const auto group = find_group(depot, s.topic, s.group);
-  check_seek(depot, s, group, target);
-  if (!s.dry_run)
-    ask_before_seek(depot, s, group, target);
-  const auto all = seek_all(depot, s, group, target);
-  const auto settled = count_settled_by_all(topic, group, all);
-  answer(c, sought_json(s, target, all, settled),
-         sought_text(s, sought_time_text(group, target), all, way_back_text(depot, s, all)) +
-             (settled == 0 ? "" : settled_by_all_text(topic, settled) + "\n"));
+status run_seek(context& c, const seek_settings& s) {
+  static_cast<void>(place_in_log(s.target)); // wrong usage needs no node
+  client cluster = c.connect();
+  const bool asks =
+      !s.dry_run && !s.yes && ::isatty(STDIN_FILENO) == 1 && ::isatty(STDERR_FILENO) == 1;
+  const auto report = seek_group(cluster, s, asks ? ask_before_seek : nullptr);
+  answer(c, sought_json(report), sought_text(report));
   return status::done;
 }
 
@@ -186,7 +165,7 @@ void add_seek_command(command_spec& group, context& c) {
   add_arguments(*command, seek_arguments(*s));
   command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(seek_explanation);
-  command->callback([s, &c] { c.run = [s, &c] { return seek_group(c, *s); }; });
+  command->callback([s, &c] { c.run = [s, &c] { return run_seek(c, *s); }; });
 }
 
 } // namespace waybill::cli

@@ -1,11 +1,9 @@
-// Words the findings of `waybill group why`.
+// Lays out the diagnosis of `waybill group why`.
 #include "apps/waybill/group/why_text.hpp"
 
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
-
-#include <algorithm>
-#include <map>
+#include "net/admin/duration.hpp"
 
 namespace waybill::cli {
 
@@ -13,63 +11,38 @@ namespace {
 
 constexpr std::size_t reasons_max = 4'000;
 
-/// Partitions with the same cause and the same way out.
-struct same_finding {
-  const group_finding* most = nullptr; ///< the finding with most messages
-  std::size_t partitions = 0;
-  std::uint64_t messages = 0;
-};
+std::string indented_text(const std::string& text) {
+  return "  " + wrapped(printable(text, reasons_max), 2, 2) + '\n';
+}
 
-std::string told(const std::string& topic, const same_finding& same) {
-  const auto place = topic + "/" + std::to_string(same.most->partition);
-  auto says = printable(same.most->says, reasons_max);
-  if (same.partitions > 1)
-    says += " The same in " + counted(same.partitions - 1, "other partition") + ", " +
-            counted(same.messages, "message") + " in total.";
-  const auto command = same.most->command.empty()
-                           ? std::string{}
-                           : "\n  " + printable(same.most->command, reasons_max) + "\n";
-  return place + "\n  " + wrapped(says, 2, 2) + '\n' + command;
+std::string command_text(const std::string& command) {
+  return command.empty() ? command : "\n  " + printable(command, reasons_max) + "\n";
+}
+
+std::string cause_text(const std::string& topic, const group_cause& found) {
+  if (found.level == cause_level::good)
+    return wrapped(printable(found.says, reasons_max), 0, 0) + '\n' + command_text(found.command);
+  auto text = topic + "/" + std::to_string(found.partition) + ": " + std::string{found.title} +
+              '\n' + indented_text(found.says);
+  if (found.partitions > 1 && !found.consumers.empty())
+    text += indented_text("Consumers: " + joined(found.consumers, ", "));
+  text += command_text(found.command);
+  for (const auto& each : found.transactions)
+    text += '\n' +
+            indented_text("Transaction " + (each.id.empty() ? each.receipt : each.id) + " (" +
+                          producer_text(each) + ") has been open for " +
+                          admin::to_string(std::chrono::ceil<std::chrono::seconds>(each.age)) +
+                          ". After a rollback: " + std::string{each.on_rollback}) +
+            command_text("waybill transaction rollback " + each.receipt);
+  return text;
 }
 
 } // namespace
 
-std::string why_text(const std::string& topic, const std::vector<group_finding>& partitions) {
-  std::map<std::pair<std::string, std::string>, same_finding> stuck;
-  std::vector<const group_finding*> flowing;
-  for (const auto& each : partitions) {
-    if (each.cause == "nothing") {
-      flowing.push_back(&each);
-      continue;
-    }
-    auto& same = stuck[{each.cause, each.command}];
-    if (!same.most || each.messages > same.most->messages)
-      same.most = &each;
-    ++same.partitions;
-    same.messages += each.messages;
-  }
-  std::vector<same_finding> order;
-  for (const auto& [key, same] : stuck)
-    order.push_back(same);
-  std::ranges::stable_sort(order, std::greater{}, &same_finding::messages);
+std::string why_text(const std::string& topic, const group_diagnosis& found) {
   std::string text;
-  for (const auto& each : order)
-    text += (text.empty() ? "" : "\n") + told(topic, each);
-  if (flowing.empty())
-    return text;
-  if (!text.empty())
-    text += "\nNothing is stuck in " + counted(flowing.size(), "other partition") + ".\n";
-  else if (flowing.size() == 1)
-    text = wrapped(flowing.front()->says, 0, 0) + '\n';
-  else
-    text = "Nothing is stuck in its " + counted(flowing.size(), "partition") + ".\n";
-  const auto letters =
-      std::ranges::find_if(flowing, [](const auto* f) { return !f->command.empty(); });
-  if (letters != flowing.end()) // the command was given for one partition only
-    text += (partitions.size() == 1 || !(*letters)->command.starts_with("waybill dlq")
-                 ? "\n  "
-                 : "It has dead letters:\n\n  ") +
-            printable((*letters)->command, reasons_max) + "\n";
+  for (const auto& each : found.causes)
+    text += (text.empty() ? "" : "\n") + cause_text(topic, each);
   return text;
 }
 

@@ -2,15 +2,13 @@
 #pragma once
 
 #include "apps/waybill/common/text.hpp"
-#include "net/admin/groups.hpp"
+#include "net/admin/diagnosis.hpp"
 
 #include <string>
-#include <vector>
 
 namespace waybill::cli {
 
-/// A finding that several partitions share is told once. Fits 80 columns.
-[[nodiscard]] std::string why_text(const std::string& topic,
-                                   const std::vector<group_finding>& partitions);
+/// Fits 80 columns.
+[[nodiscard]] std::string why_text(const std::string& topic, const group_diagnosis& found);
 
 } // namespace waybill::cli

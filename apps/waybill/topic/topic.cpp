@@ -10,7 +10,7 @@
 #include "config/wrap.hpp"
 #include "net/admin/definitions/apply.hpp"
 #include "net/admin/requests.hpp"
-#include "net/admin/topics.hpp"
+#include "net/admin/topic_notes.hpp"
 
 #include <algorithm>
 
@@ -65,43 +65,11 @@ std::string serving_text(const topic_info& topic) {
   return text.empty() ? "serving" : text;
 }
 
-/// The topic's retention settings that differ from the usual ones; empty: none.
-std::string retention_text(const retention_change& r) {
+std::string notes_text(const std::vector<std::string>& notes) {
   std::string text;
-  const auto add = [&text](const std::string& line) { text += paragraph(line); };
-  if (r.keep && *r.keep > milliseconds{0})
-    add("Messages that every group has settled are kept for " + to_string(*r.keep) + ".");
-  if (r.age && *r.age > milliseconds{0})
-    add("Messages are deleted after " + to_string(*r.age) + ", even if unread.");
-  if (r.bytes && *r.bytes > 0)
-    add("The oldest messages are deleted when a partition exceeds " +
-        human_bytes(static_cast<double>(*r.bytes)) + ", even if unread.");
+  for (const auto& each : notes)
+    text += paragraph(each);
   return text;
-}
-
-/// Empty: it has none.
-std::string history_text(const topic_info& topic) {
-  if (topic.history == milliseconds{0})
-    return {};
-  auto text = "Its history keeps settled messages for " + to_string(topic.history) +
-              ", as far as the disk allows.";
-  const auto now = history_of_topic(topic);
-  if (now.messages > 0)
-    text += " It has " + counted(now.messages, "message") + " (" +
-            human_bytes(static_cast<double>(now.bytes)) + "), back to about " +
-            iso_time(now.since) + ".";
-  if (now.is_cut)
-    text += " A lack of space has shortened it: see storage.history-bytes.";
-  return paragraph(text);
-}
-
-/// Empty: the nodes' `trash.keep` applies.
-std::string trash_text(const retention_change& r) {
-  if (!r.trash)
-    return {};
-  return paragraph(*r.trash == milliseconds{0}
-                       ? "It has no trash: what is discarded cannot be restored."
-                       : "What is discarded stays in the trash for " + to_string(*r.trash) + ".");
 }
 
 /// Empty: all options have their defaults.
@@ -113,18 +81,11 @@ std::string kafka_options_text(const kafka_topic_options& options) {
     text += paragraph("It is shared with Kafka's clients.");
   if (options.fetch_ignores_times)
     text += paragraph("Kafka's consumers get delayed and expired messages like any others.");
-  if (compaction_of(options))
-    text += paragraph(
-        "It is compacted: once every group has read them, a key's older messages are removed.");
   std::vector<std::string> configs;
   for (const auto& [name, value] : options.configs) {
     const auto* const row = find_setting(topic_setting_rows(), name);
     if (row == nullptr || row->name.empty())
       configs.push_back(printable(name, 128) + "=" + printable(value, 200));
-    if (const auto valid = checked_setting(topic_setting_rows(), name, value);
-        !valid && is_compacted(options) &&
-        !compaction_of({.configs = {{topic_keys::policy, "compact"}, {name, value}}}))
-      text += paragraph("It is not compacted, because " + valid.error().detail + ".");
   }
   return text + (configs.empty() ? "" : paragraph("Kafka configs: " + joined(configs, " ")));
 }
@@ -171,22 +132,9 @@ status create(context& c, topic_command s) {
   answer(c, created_json(made),
          "Topic " + s.name + " is ready, with " + counted(s.partitions, "partition") +
              (replicas > 1 ? " and " + counted(replicas, "replica") + " per partition" : "") +
-             ".\n" + retention_text(made.retention) +
-             (s.settings.contains(topic_keys::history) ? history_text(made) : "") +
-             trash_text(made.retention) + kafka_options_text(made.kafka));
+             ".\n" + (s.settings.empty() ? "" : notes_text(retention_notes(made))) +
+             notes_text(compaction_notes(made)) + kafka_options_text(made.kafka));
   return status::done;
-}
-
-/// Tells of messages that wait for a time which retention by age does not wait for; empty: none.
-std::string taken_early(const topic_info& topic) {
-  const auto longest = longest_wait(topic);
-  if (!takes_early(topic))
-    return {};
-  return paragraph("Some delayed messages will be deleted before they are due: one is due " +
-                   to_string(longest > std::chrono::hours{2}
-                                 ? std::chrono::ceil<std::chrono::hours>(longest)
-                                 : std::chrono::ceil<std::chrono::seconds>(longest)) +
-                   " after it was published.");
 }
 
 /// The text for a user who has just asked for another number of replicas.
@@ -206,25 +154,15 @@ std::string growth_text(const topic_info& topic) {
   if (counts.empty())
     return {};
   return paragraph("It has grown from " + joined(counts, " to ") + " to " +
-                   counted(topic.partitions.size(), "partition") + "." +
-                   (is_compacted(topic.kafka) ? " A key that moved before compaction was turned on "
-                                                "keeps its old value in its old partition."
-                                              : ""));
+                   counted(topic.partitions.size(), "partition") + ".");
 }
 
-std::string compaction_text(const topic_info& topic) {
-  compaction_info all;
-  for (const auto& p : topic.partitions) {
-    all.carried += p.compaction.carried;
-    all.removed += p.compaction.removed;
-    if (all.waits_for.empty() && !p.compaction.waits_for.empty())
-      all.waits_for = " In partition " + std::to_string(p.number) + " it waits for " +
-                      printable(p.compaction.waits_for, 200) + ".";
-  }
-  if (!is_compacted(topic.kafka) && all.removed == 0)
-    return {};
-  return paragraph("Compaction has removed " + counted(all.removed, "message") + ", and carries " +
-                   grouped(all.carried) + "." + all.waits_for);
+std::string preview_text(const std::string& topic, const topic_preview& preview) {
+  table t{{{"SETTING"}, {"NOW"}, {"AFTERWARDS"}}};
+  for (const auto& each : preview.changes)
+    t.add({each.setting, printable(each.from, 200), printable(each.to, 200)});
+  return (t.empty() ? "" : t.text() + "\n") + notes_text(preview.warnings) + "Topic " + topic +
+         (t.empty() ? " already has these settings.\n" : " was not changed.\n");
 }
 
 status set(context& c, const topic_command& s) {
@@ -233,15 +171,15 @@ status set(context& c, const topic_command& s) {
                       "--retain-age, --retain-bytes, --history, --trash, "
                       "--shared, --fetch-ignores-times or --kafka-config"};
   client depot = c.connect();
-  const auto now = change_topic(depot, s.name, s);
-  const auto text = retention_text(now.retention) + taken_early(now);
-  answer(c, changed_json(now),
-         "Topic " + s.name + " was updated.\n" + (s.growth.partitions > 0 ? growth_text(now) : "") +
-             (s.kept.replicas > 0 ? placed_text(now) : "") +
-             (text.empty() && !is_compacted(now.kafka)
-                  ? "Messages are kept until every group has settled them.\n"
-                  : text) +
-             history_text(now) + trash_text(now.retention) + kafka_options_text(now.kafka));
+  const auto report = change_and_report(depot, s.name, s);
+  const auto& now = report.topic;
+  answer(c, changed_json(report),
+         s.dry_run ? preview_text(s.name, report.preview)
+                   : "Topic " + s.name + " was updated.\n" +
+                         (s.growth.partitions > 0 ? growth_text(now) : "") +
+                         (s.kept.replicas > 0 ? placed_text(now) : "") +
+                         notes_text(retention_notes(now)) + notes_text(compaction_notes(now)) +
+                         kafka_options_text(now.kafka));
   return status::done;
 }
 
@@ -314,7 +252,7 @@ status describe(context& c, const topic_command& s) {
       details += "\n" + paragraph("Partition " + std::to_string(p.number) + ": " +
                                   sentence(printable(p.detail, 1'000)));
   }
-  answer(c, topic_json(topic),
+  answer(c, description_json(topic),
          paragraph("Topic " + topic.name + ", created " + iso_time(topic.created) + ", has " +
                    counted(held_messages(topic), "message") + " stored.") +
              (topic.queue.empty()
@@ -323,10 +261,9 @@ status describe(context& c, const topic_command& s) {
              (least_replicas(topic) < topic.replicas
                   ? paragraph("It has " + replicas_text(topic) + " replicas: " + on_missing)
                   : "") +
-             (topic.local ? paragraph(on_local) : "") + retention_text(topic.retention) +
-             taken_early(topic) + history_text(topic) + trash_text(topic.retention) +
-             kafka_options_text(topic.kafka) + compaction_text(topic) + growth_text(topic) +
-             transactions_text(topic) + "\n" + t.text() + details);
+             (topic.local ? paragraph(on_local) : "") + notes_text(retention_notes(topic)) +
+             notes_text(compaction_notes(topic)) + kafka_options_text(topic.kafka) +
+             growth_text(topic) + transactions_text(topic) + "\n" + t.text() + details);
   return status::done;
 }
 

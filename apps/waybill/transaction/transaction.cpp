@@ -8,6 +8,7 @@
 #include "net/admin/requests.hpp"
 #include "storage/model/transaction_records.hpp"
 
+#include <set>
 #include <unistd.h>
 
 namespace waybill::cli {
@@ -36,14 +37,22 @@ status list_undecided(context& c, const transaction_list_settings& s) {
            {"AGE", align::right}}};
   std::uint64_t count = 0;
   bool is_complete = true;
+  transaction_finder finder{depot};
+  std::set<std::string> in_table; // a transaction has one row for all its parts
   const auto show = [&](const undecided& each) {
     if (++count > most)
       return false;
-    if (is_table)
-      t.add({to_string(each.receipt), printable(each.group, 128), printable(each.id, 128),
-             age_text(each.prepared, each.prepared + each.age)});
-    else
-      print(c.json_wanted ? json_line(transaction_json(each)) : to_string(each.receipt) + "\n");
+    if (!is_table && !c.json_wanted) {
+      print(to_string(each.receipt) + "\n");
+      return true;
+    }
+    const auto whole = finder.of(each);
+    if (c.json_wanted)
+      print(json_line(transaction_json(each, whole)));
+    else if (in_table.insert(whole.receipt).second)
+      t.add({whole.receipt, printable(whole.producer.empty() ? "-" : whole.producer, 128),
+             printable(whole.id.empty() ? "-" : whole.id, 512),
+             age_text(whole.begun, whole.begun + whole.age)});
     return true;
   };
   const auto missing = [&](std::uint32_t partition, const failure& why) {
@@ -150,7 +159,7 @@ void add_transaction_list_command(command_spec& transaction, context& c) {
       ->type_name("N")
       ->check(whole_number(1, UINT64_MAX));
   command->add_flag("--receipts", s->only_receipts, "Print only the receipts, one per line");
-  command->footer("You see your own transactions, or all with the grant `manage`. If a partition "
+  command->footer("You see your own transactions, or all with the grant `monitor`. If a partition "
                   "cannot answer, the others are listed, and the exit status is 1.\n"
                   "Example: waybill transaction list orders --group shop --older 5m");
   command->callback([s, &c] { c.run = [s, &c] { return list_undecided(c, *s); }; });

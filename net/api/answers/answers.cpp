@@ -1,6 +1,8 @@
 // The tables of HTTP's own answers, and the list of all schemas.
 #include "net/api/answers/answers.hpp"
 
+#include "net/admin/diagnosis.hpp"
+#include "net/admin/groups.hpp"
 #include "net/admin/letters.hpp"
 #include "net/admin/shown_failure.hpp"
 #include "net/admin/users.hpp"
@@ -191,9 +193,9 @@ json answer_schemas() {
        {admin::add_amqp_schemas, admin::add_audit_schemas, admin::add_cluster_schemas,
         admin::add_definition_schemas, admin::add_filter_schemas, admin::add_group_schemas,
         admin::add_letter_move_schemas, admin::add_placement_schemas, admin::add_purge_schemas,
-        admin::add_seek_schemas, admin::add_topic_schemas, admin::add_transaction_schemas,
-        admin::add_trash_schemas, admin::add_upgrade_schemas, admin::add_user_schemas,
-        add_overview_schemas})
+        admin::add_seek_schemas, admin::add_topic_note_schemas, admin::add_topic_schemas,
+        admin::add_transaction_schemas, admin::add_trash_schemas, admin::add_upgrade_schemas,
+        admin::add_user_schemas, add_overview_schemas})
     add(all);
   all.add<session_answer, logout_answer, live_frame, job_answer, published_messages, leased_message,
           taken_messages, settled_leases, transaction_answer, transaction_page>();
@@ -202,6 +204,8 @@ json answer_schemas() {
   const auto* const next = &table_for<next_page>();
   all.add_list("BrowseMessagesAnswer", table_for<shown_browsed>(),
                {next, &table_for<browse_summary>()});
+  all.add_list("ExplainGroupAnswer", admin::finding_table(),
+               {next, &table_for<admin::group_diagnosis>()});
   all.add_list("TraceKeyAnswer", table_for<shown_trace>(), {next, &table_for<search_notes>()});
   all.add_list("VerifyReceiptsAnswer", table_for<admin::verified_receipt>(),
                {&table_for<admin::receipt_counts>()});

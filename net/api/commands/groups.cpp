@@ -1,6 +1,7 @@
 // Groups over HTTP: list, describe, why, set, try a filter, seek, seen, delete.
 #include "net/api/commands/parts.hpp"
 
+#include "net/admin/diagnosis.hpp"
 #include "net/admin/groups.hpp"
 #include "net/admin/seeking.hpp"
 
@@ -32,8 +33,11 @@ reply describe_group(call& c) {
 
 reply explain_group(call& c) {
   const auto topic = c.name("topic"), group = c.name("group");
-  return list_of(c.depot().explain_group(topic, group),
-                 [&](const group_finding& each) { return admin::why_json(topic, group, each); });
+  const auto findings = c.depot().explain_group(topic, group);
+  auto page = list_of(
+      findings, [&](const group_finding& each) { return admin::why_json(topic, group, each); });
+  page.update(json_of(admin::diagnosis_of(c.depot(), topic, findings)));
+  return page;
 }
 
 reply set_group(call& c) {
@@ -69,14 +73,9 @@ reply try_group_filter(call& c) {
 reply seek_group(call& c) {
   admin::seek_wish wish{c.name("topic"), c.name("group"), ""};
   c.read(admin::seek_arguments(wish));
-  const auto target = admin::target_of(wish);
   if (!is_dry(c) && wish.for_good)
     c.confirm(wish.group);
-  const auto topic = c.depot().describe_topic(wish.topic);
-  const auto group = admin::find_group(c.depot(), wish.topic, wish.group);
-  admin::check_seek(c.depot(), wish, group, target);
-  const auto all = admin::seek_all(c.depot(), wish, group, target);
-  return admin::sought_json(wish, target, all, admin::count_settled_by_all(topic, group, all));
+  return admin::sought_json(admin::seek_group(c.depot(), wish));
 }
 
 reply see_dropped(call& c) {

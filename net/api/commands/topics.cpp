@@ -3,6 +3,7 @@
 
 #include "net/admin/definitions/apply.hpp"
 #include "net/admin/text.hpp"
+#include "net/admin/topic_notes.hpp"
 
 namespace waybill::api::commands {
 
@@ -23,7 +24,7 @@ reply create_topic(call& c) {
 }
 
 reply describe_topic(call& c) {
-  return admin::topic_json(c.depot().describe_topic(c.name("topic")));
+  return admin::description_json(c.depot().describe_topic(c.name("topic")));
 }
 
 reply set_topic(call& c) {
@@ -33,7 +34,8 @@ reply set_topic(call& c) {
     throw bad_argument("nothing to set: give partitions, replicas, compact, keep, retain_age, "
                        "retain_bytes, history, trash, "
                        "shared, fetch_ignores_times or kafka_configs");
-  return admin::changed_json(admin::change_topic(c.depot(), c.name("topic"), change));
+  change.dry_run = is_dry(c);
+  return admin::changed_json(admin::change_and_report(c.depot(), c.name("topic"), change));
 }
 
 reply purge_topic(call& c) {
@@ -64,7 +66,7 @@ reply delete_topic(call& c) {
 endpoints topic_endpoints() {
   return {{"createTopic", lane::asking, create_topic},
           {"describeTopic", lane::asking, describe_topic},
-          {"setTopic", lane::asking, set_topic},
+          {"setTopic", lane::asking, set_topic, effect::looks},
           {"purgeTopic", lane::asking, purge_topic, effect::looks},
           {"releaseProducer", lane::asking, release_producer},
           {"deleteTopic", lane::asking, delete_topic}};

@@ -32,13 +32,14 @@ reply list_undecided(call& c) {
   const auto limit = c.limit();
   auto items = json::array();
   next_page next;
+  admin::transaction_finder finder{c.depot()};
   const auto add = [&](const undecided& each) {
     if (items.size() == limit) {
       next.link = c.link_with({{"after", std::to_string(each.receipt.partition) + "." +
                                              std::to_string(each.receipt.offset.value)}});
       return false;
     }
-    items.push_back(admin::transaction_json(each));
+    items.push_back(admin::transaction_json(each, finder.of(each)));
     return true;
   };
   std::vector<missing_partition> missing;

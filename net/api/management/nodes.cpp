@@ -112,11 +112,11 @@ reply check_alarms(const request& asked) { return check_resources(asked, {}); }
 reply check_local_alarms(const request& asked) { return check_resources(asked, asked.node.name); }
 
 reply check_quorum(const request& asked) {
-  const auto verdict = stop_verdict_on(*metrics_for(asked), asked.node.name);
+  const auto verdict = judge_stop(asked.node.name, metrics_for(asked)->facts_for_stops());
   if (verdict.can_stop || !asked.node.is_clustered)
     return passed();
   const bool may_know_topics = allows(asked.by.grants(), need{need::kind::oversee});
-  return failed(may_know_topics ? verdict.says : "partitions would stop without this node",
+  return failed(may_know_topics ? verdict.text : "partitions would stop without this node",
                 json::object());
 }
 

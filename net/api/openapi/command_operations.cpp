@@ -31,7 +31,7 @@ void add_topic_operations(operation_table& table) {
       .add("GET /v1/topics/{topic}", "describeTopic",
            "Describe a topic, its partitions and its groups' lag, as the leaders currently report "
            "them")
-      .returns("TopicDetails");
+      .returns("TopicDescription");
   table.add("PUT /v1/topics/{topic}", "createTopic", "Create a topic")
       .with_body(admin::create_topic_arguments(topic))
       .returns("CreateTopicAnswer");
@@ -94,7 +94,7 @@ void add_group_operations(operation_table& table) {
       .add(
           "GET /v1/topics/{topic}/groups/{group}/why", "explainGroup",
           "Explain what is stuck in each partition of a group, with which consumer, and what to do")
-      .returns_list("GroupFinding");
+      .returns("ExplainGroupAnswer");
   table
       .add("POST /v1/topics/{topic}/groups/{group}/seek", "seekGroup",
            "Move a group to another position")

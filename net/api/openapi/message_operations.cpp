@@ -177,7 +177,7 @@ void add_transaction_operations(operation_table& table) {
   table
       .add("GET /v1/topics/{topic}/transactions", "listTransactions",
            "List the undecided messages, by partition and offset")
-      .with_notes("Your own; with the grant `manage`, those of all users.")
+      .with_notes("Your own; with the grant `monitor` or `manage`, those of all users.")
       .with_query(admin::list_transactions_arguments(request))
       .paged()
       .returns("ListTransactionsAnswer");

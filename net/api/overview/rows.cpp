@@ -2,10 +2,8 @@
 #include "net/api/overview/rows.hpp"
 
 #include "actors/admin/metric_views.hpp"
-#include "actors/rules/replication/can_stop.hpp"
 
 #include <cmath>
-#include <set>
 
 namespace waybill::api {
 
@@ -38,39 +36,6 @@ std::optional<shown::disk_space> disk_of(const std::optional<disk_outlook>& disk
     space.full_in_s = *disk->full_in / std::chrono::seconds{1};
   return space;
 }
-
-/// As `/health/can-stop` judges, but of every node, and by the figures of the board.
-class stop_judge {
-public:
-  explicit stop_judge(const cluster_picture& picture) {
-    for (const auto& each : picture.nodes)
-      if (each.late.is_stale)
-        away_.insert(each.node.name);
-    for (const auto& topic : picture.topics)
-      for (const auto& each : topic.partitions) {
-        const auto& view = each.report->view;
-        auto name = topic.topic->name + "/" + std::to_string(view.number);
-        if (view.replicas.empty())
-          unknown_ = std::move(name);
-        else
-          all_.push_back(
-              {std::move(name), view.in_sync, view.min_in_sync, view.replicas.size() == 1});
-      }
-  }
-
-  [[nodiscard]] shown::stop_verdict verdict_on(const std::string& node) const {
-    const auto waiting = waiting_without(node, all_, away_);
-    if (waiting.empty() && !unknown_.empty())
-      return {false, "Unknown: no node can currently report which nodes have " + unknown_ +
-                         ". Try again.\n"};
-    return {waiting.empty(), to_text(node, waiting)};
-  }
-
-private:
-  std::set<std::string> away_;
-  std::vector<replica_standing> all_;
-  std::string unknown_; ///< a partition whose replicas are not known
-};
 
 } // namespace
 
@@ -219,22 +184,19 @@ json alarm_row(const glance& by, const pictured_node& node, const alarm_report& 
   return json_of(row);
 }
 
-shown::stop_verdict stop_verdict_on(const cluster_picture& picture, const std::string& node) {
-  return stop_judge{picture}.verdict_on(node);
-}
-
 json node_rows(const cluster_picture& picture) {
-  const stop_judge judge{picture};
+  const auto stops = picture.facts_for_stops();
   auto rows = json::array();
   for (const auto& each : picture.nodes) {
     const auto& facts = each.news->facts;
+    auto verdict = judge_stop(each.node.name, stops);
     rows.push_back(json_of(shown::node_row{
         .load = {waybill::to_model(each.node), each.leaders, each.replicas},
         .version = facts.version,
         .http_address = facts.http_address,
         .disk = disk_of(facts.disk),
         .silent_since = each.silent_since,
-        .stop = judge.verdict_on(each.node.name),
+        .stop = {verdict.can_stop, std::move(verdict.text)},
         .late = staleness_of(each.late),
         .usage = facts.usage ? std::optional{usage_of(*facts.usage)} : std::nullopt,
         .awaits_finalize = each.node.record.protocol < each.node.record.protocol_max,

@@ -53,9 +53,6 @@ struct last_audit {
                              const pictured_partition& partition);
 [[nodiscard]] json alarm_row(const glance& by, const pictured_node& node,
                              const alarm_report& alarm);
-/// As `/health/can-stop` judges.
-[[nodiscard]] shown::stop_verdict stop_verdict_on(const cluster_picture& picture,
-                                                  const std::string& node);
 /// In the order of the picture's nodes. Takes a walk over all partitions for each node.
 [[nodiscard]] json node_rows(const cluster_picture& picture);
 

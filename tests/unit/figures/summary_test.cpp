@@ -177,6 +177,29 @@ TEST_CASE("the store is read when it may have dropped something, and not for eve
   CHECK(own.all().at(0)->view.first == message_offset{4});
 }
 
+TEST_CASE("the stored messages and their size follow a pass of compaction") {
+  const auto board = std::make_shared<figures_board>();
+  const leader_place place{board, {summed_topic, 0}, "prices"};
+  auto figures = told_at(0s, 100);
+  figures.unmarked = {100, 100'000};
+  place.put(figures);
+  log_extent stored{message_offset{}, 0};
+  const own_summary::log_source logs{0, [&](partition_id) { return stored; }};
+  own_summary own{5, 0s};
+  own.look(board->view(), 0s, logs);
+  CHECK(own.all().at(0)->held_bytes == 100'000);
+  auto compacted = *figures.view;
+  compacted.compaction = {
+      .horizon = message_offset{90}, .carried = 20, .bytes = 700, .removed = 70};
+  figures.view = std::make_shared<const partition_view>(compacted);
+  place.put(figures);
+  stored = {message_offset{}, 90, 20};
+  own.sample(board->view(), 1s); // which does not read the store
+  own.look(board->view(), 2s, logs);
+  CHECK(own.all().at(0)->view.held == 30);
+  CHECK(own.all().at(0)->held_bytes == 10'700);
+}
+
 TEST_CASE("the series of two leaders are put together, and a time without a leader is left out") {
   series_store first{1 << 20}, second{1 << 20};
   for (time_slot i = 0; i < 5; ++i) {

@@ -36,6 +36,33 @@ TEST_CASE("a replica that cannot be reached does not stand in for the node", "[c
   CHECK(waiting({{"orders/0", {"1", "2", "3"}, 2}}, {"4"}).empty());
 }
 
+TEST_CASE("a stop is safe only on facts that are complete and current", "[can-stop]") {
+  stop_facts facts{.running = running_nodes{{"1", {}}, {"2", {}}, {"3", {}}},
+                   .standings = {{"orders/0", {"1", "2", "3"}, 2}}};
+  CHECK(judge_stop("1", facts).can_stop);
+  std::string reason;
+  SECTION("ZooKeeper does not answer") {
+    facts.running = failure{ec::unreachable, "ZooKeeper is down"};
+    reason = "Unknown: ZooKeeper is down.";
+  }
+  SECTION("the node has no session") {
+    facts.running = running_nodes{{"2", {}}, {"3", {}}};
+    reason = "Unknown: node 1 has no session";
+  }
+  SECTION("another node has none, although it can be reached") {
+    facts.running = running_nodes{{"1", {}}, {"2", {}}};
+    reason = "Not now";
+  }
+  SECTION("a leader is silent") {
+    facts.unreported = "orders/0";
+    reason = "Unknown: no node can currently report";
+  }
+  const auto verdict = judge_stop("1", facts);
+  CHECK_FALSE(verdict.can_stop);
+  CHECK_FALSE(verdict.is_final);
+  CHECK(verdict.text.starts_with(reason));
+}
+
 TEST_CASE("the only replica is missed by its partition", "[can-stop]") {
   const std::vector<replica_standing> single{{"orders/0", {"1"}, 1}, {"orders/1", {"2"}, 1}};
   const auto found = waiting_without("1", single, {});

@@ -164,6 +164,45 @@ TEST_CASE("a limit that holds the group back is named, and else its pace counts"
   CHECK(says(diagnose(f), "delivery.settled-ranges-max is exceeded"));
 }
 
+TEST_CASE("an open transaction is no delay, and a young one hides no other cause", "[diagnosis]") {
+  auto f = flowing();
+  waits(f, 100);
+  f.state.undecided = 5;
+  f.first_undecided = at(1'036);
+  f.undecided_since = noon - 1s;
+  SECTION("in an ordered group") {
+    f.state.behind = 100;
+    CHECK(diagnose(f).why == finding::cause::waits_for_transaction);
+    f.state.delayed = 1; // a retry may be what blocks the key
+    CHECK(diagnose(f).why == finding::cause::behind_key);
+  }
+  SECTION("in a Kafka group") {
+    f.state.policy.kind = group_kind::offsets;
+    f.state.consumers = 0;
+    f.fetch_stops_at = f.first_undecided;
+    CHECK(diagnose(f).why == finding::cause::waits_for_transaction);
+    CHECK(diagnose(f).first == at(1'036));
+    f.first = at(7);
+    CHECK(diagnose(f).why == finding::cause::no_consumer);
+    f.undecided_since = noon - 1min;
+    CHECK(diagnose(f).why == finding::cause::waits_for_transaction);
+    f.first = f.fetch_stops_at = at(7);
+    CHECK(diagnose(f).why == finding::cause::waits_for_time);
+  }
+}
+
+TEST_CASE("Kafka's members that commit nothing are not called slow", "[diagnosis]") {
+  auto f = flowing();
+  f.state.policy.kind = group_kind::offsets;
+  waits(f, 100);
+  f.pace = pace_watch::pace{20, 0};
+  CHECK(diagnose(f).why == finding::cause::slow);
+  CHECK_FALSE(says(diagnose(f), "more consumers"));
+  f.without_settling = 1min;
+  CHECK(diagnose(f).why == finding::cause::consumers_hold);
+  CHECK(says(diagnose(f), "committed nothing since 2026-01-01T11:59:00.000Z"));
+}
+
 TEST_CASE("a pace is told from looks that lie apart, and not from old ones", "[diagnosis]") {
   pace_watch pace;
   CHECK_FALSE(pace.at(0, 0, 10s));

@@ -1,6 +1,6 @@
 // What screens are made of: a heading, cards, figures, and what stands in place of an answer.
 import type { ComponentChildren } from "preact";
-import { useEffect, useId } from "preact/hooks";
+import { useEffect, useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Problem } from "../data/api";
 import type { Known } from "../data/live";
 import { marked } from "../text/foreign";
@@ -67,12 +67,23 @@ export function Facts({ of, look = "facts" }: { of: Record<string, ComponentChil
   );
 }
 
+/** The node names an argument by its option, such as `--partition`. In a form, that is the field of the same name. */
+const withLabels = (text: string, form: HTMLFormElement | null | undefined) =>
+  text.replace(/`waybill [^`]*`|`?--([a-z-]+)`?/g, (whole, option = "") => {
+    const field = form?.elements.namedItem(String(option).replaceAll("-", "_"));
+    const label = field instanceof Element && field.closest("label")?.querySelector("span")?.textContent;
+    return label ? `“${label.split(":")[0]}”` : whole;
+  });
+
 export function Trouble({ problem }: { problem: Problem | undefined }) {
+  const notice = useRef<HTMLParagraphElement>(null);
+  const [form, setForm] = useState<HTMLFormElement | null>();
+  useLayoutEffect(() => setForm(notice.current?.closest("form")), [problem]);
   if (!problem) return null;
   return (
-    <p class="notice bad" role="alert">
+    <p class="notice bad" role="alert" ref={notice}>
       <State tone="bad">
-        <Foreign text={sentence(problem.detail)} />{" "}
+        <Foreign text={sentence(withLabels(problem.detail, form))} />{" "}
         {problem.status > 0 && <a href={`/errors/${encodeURIComponent(problem.code)}`}>{problem.code}</a>}
       </State>
     </p>

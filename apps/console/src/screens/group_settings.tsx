@@ -4,12 +4,13 @@ import { linkTo } from "../data/address";
 import { at, read, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
-import { skippedUndecided } from "../parts/figures";
+import { DurationField } from "../parts/duration_field";
 import { Action, Button, Field, numberIn, SelectField, useWork, type Entered } from "../parts/forms";
 import { Card, Facts, Trouble, When } from "../parts/layout";
 import { Foreign, State } from "../parts/text";
-import { counted, number, size, span, sum } from "../text/units";
+import { counted, number, size, span } from "../text/units";
 import { GroupRemoval } from "./group_removal";
+import { Seek } from "./group_seek";
 
 type Place = Pick<Schema["GroupRow"], "topic" | "group">;
 
@@ -157,17 +158,21 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
       run={change}
     >
       <p>An empty field keeps its value.</p>
-      <Field label="Lease duration" name="lease" placeholder="such as 30s" />
+      <DurationField label="Lease duration" name="lease" placeholder="such as 30s" />
       <Field label="Attempts" name="attempts" type="number" min={0} />
-      <Field label="First retry delay" name="delay" placeholder="such as 2s" />
-      <Field label="Maximum retry delay" name="max_delay" placeholder="such as 5m" />
-      <Field label="Keep retrying for at least" name="fail_for" placeholder="1h; 0 is off" />
+      <DurationField label="First retry delay" name="delay" placeholder="such as 2s" />
+      <DurationField label="Maximum retry delay" name="max_delay" placeholder="such as 5m" />
+      <DurationField label="Keep retrying for at least" name="fail_for" placeholder="1h; 0 is off" />
       <Field label="Length limit in messages" name="max_length" placeholder="a number, or none" />
       <Field label="Length limit in bytes" name="max_bytes" placeholder="such as 2GiB, or none" />
       <SelectField label="At a limit" name="overflow" of={["", "refuse", "dead-letter", "refuse-and-dead-letter"]} />
       <Field label="Highest priority" name="priorities" type="number" min={0} max={255} placeholder="0 is off" />
       <SelectField label="Active consumers in a partition" name="active" of={["", "all", "one"]} />
-      <Field label="Delete the group after this long without a consumer" name="expires" placeholder="1h; 0 is never" />
+      <DurationField
+        label="Delete the group after this long without a consumer"
+        name="expires"
+        placeholder="1h; 0 is never"
+      />
       {others.map(({ name, label, isFlag }) =>
         isFlag ? (
           <SelectField key={name} label={label} name={name} of={["", "on", "off"]} />
@@ -195,48 +200,6 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
       </When>
       <p role="status">{trial && trial.tried > 0 && <Trial of={trial} />}</p>
     </Card>
-  );
-}
-
-function soughtWords({ partitions, dry_run, undecided }: Schema["GroupSought"]): string {
-  const [skipped, reopened] = [
-    sum(partitions.map((each) => each.skipped)),
-    sum(partitions.map((each) => each.reopened)),
-  ];
-  return `${dry_run ? "Dry run" : "Done"}: ${counted(skipped, "message")} skipped, ${number(reopened)} to be redelivered.${skippedUndecided(undecided)}`;
-}
-
-function Seek({ topic, group }: Place) {
-  const [to, setTo] = useState("");
-  const [sought, setSought] = useState<Schema["GroupSought"]>();
-  const work = useWork();
-  const seek = async (dry_run: boolean) =>
-    setSought(await send("post", "/v1/topics/{topic}/groups/{group}/seek", { topic, group }, { to, dry_run }));
-  return (
-    <li>
-      <span class="grows" role="status">
-        {sought && !sought.dry_run ? soughtWords(sought) : "Reset the group’s offsets, to replay or skip messages."}
-      </span>
-      <Action
-        label="Seek"
-        title={`Reset the offsets of ${group}`}
-        verb="Seek"
-        whyNot={whyNot("manage", { topic })}
-        run={() => seek(false)}
-      >
-        <Field
-          label="earliest, latest, a time, or a duration ago such as 2h"
-          required
-          value={to}
-          onInput={(event) => (setTo(event.currentTarget.value), setSought(undefined))}
-        />
-        <div class="row">
-          <Button onClick={() => work.start(() => seek(true))}>Dry run</Button>
-          <span role="status">{sought?.dry_run && soughtWords(sought)}</span>
-        </div>
-        <Trouble problem={work.problem} />
-      </Action>
-    </li>
   );
 }
 

@@ -2,6 +2,8 @@
 import { useState } from "preact/hooks";
 import { change, linkTo, linkWith, useQuery, type Names } from "../data/address";
 import { at, type Schema } from "../data/api";
+import { useCell } from "../data/cell";
+import { zone } from "../data/choices";
 import { useAsked, useLive } from "../data/live";
 import { Bytes, bytesIn } from "../parts/bytes";
 import { AsOf, Missing, NoMatch, useTopicCrumbs } from "../parts/figures";
@@ -12,6 +14,7 @@ import { Followed } from "../parts/life";
 import { Pages, Table, type Column } from "../parts/table";
 import { Count, Foreign, MessageLink, None, Time } from "../parts/text";
 import { marked } from "../text/foreign";
+import { pointOf, pointText } from "../text/moments";
 import { counted, number, sum } from "../text/units";
 import { NoLetters, StillComing } from "./groups";
 import { Doubted, LetterMoves } from "./letter_moves";
@@ -27,7 +30,6 @@ import {
   type LetterFilter,
   type Selection,
 } from "./letter_selection";
-import { pointOf } from "./messages";
 
 type Reason = Schema["ReasonRow"];
 type Letter = Schema["DeadLetter"];
@@ -73,13 +75,14 @@ function reasonColumns({ filter, all }: Selection, rows: Reason[]): Column<Reaso
 }
 
 function Filters({ filter }: { filter: LetterFilter }) {
+  const chosen = useCell(zone);
   const submit = (event: Event) => {
     const { why, reason, key, since, filter: condition } = enteredIn(event);
-    change({ ...unselected, why, reason, key, since: since && pointOf(since), filter: condition, after: null });
+    change({ ...unselected, why, reason, key, since: since && pointOf(since, chosen), filter: condition, after: null });
   };
   return (
     <form
-      key={[filter.why, filter.reason, filter.key, filter.since, filter.filter].join()}
+      key={[filter.why, filter.reason, filter.key, filter.since, filter.filter, chosen].join()}
       class="row fields"
       aria-label="Filter dead letters"
       onSubmit={submit}
@@ -97,7 +100,12 @@ function Filters({ filter }: { filter: LetterFilter }) {
       </label>
       <Field label="Reason contains" name="reason" defaultValue={filter.reason} />
       <Field label="Key" name="key" defaultValue={filter.key} />
-      <Field label="Failed since" name="since" placeholder="2h, or a time" defaultValue={filter.since} />
+      <Field
+        label="Failed since"
+        name="since"
+        placeholder="2h, or a time"
+        defaultValue={pointText(filter.since ?? "", chosen)}
+      />
       <Field label="SQL filter" name="filter" placeholder="tenant = 'acme'" defaultValue={filter.filter} />
       <Button>Filter</Button>
     </form>

@@ -12,7 +12,8 @@ import { Empty, Notice, Screen, Trouble, When } from "../parts/layout";
 import { Pages, Save, Table, type Column } from "../parts/table";
 import { Foreign, MessageLink, None, Size, State, Time } from "../parts/text";
 import { command } from "../text/foreign";
-import { clock, counted, fromClock, number } from "../text/units";
+import { pointOf, pointText } from "../text/moments";
+import { counted, number } from "../text/units";
 
 type Row = Schema["BrowsedMessage"];
 type Page = Answered<"/v1/topics/{topic}/messages">;
@@ -91,27 +92,18 @@ function useNewer(first: Link<Page> | null | undefined, follows: boolean): Known
   return known;
 }
 
-const spanUnits: Partial<Record<string, number>> = { s: 1e3, m: 60e3, h: 3600e3, d: 86400e3 };
-
-/** A time that was typed, or a span ago, as a point in time: the link then shows the same tomorrow. */
-export function pointOf(from: string): string {
-  const [, count, unit = ""] = /^-?(\d{1,6}) ?([smhd])$/.exec(from) ?? [];
-  const ms = count ? Date.now() - Number(count) * (spanUnits[unit] ?? 0) : fromClock(from, zone.value);
-  return Number.isNaN(ms) ? from : new Date(ms).toISOString();
-}
-
 function Filters() {
   const query = useQuery();
   const chosen = useCell(zone);
   const { from = "" } = query;
-  const shown: typeof query = { ...query, from: /T.*Z$/.test(from) ? clock(Date.parse(from), chosen) : from };
+  const shown: typeof query = { ...query, from: pointText(from, chosen) };
   const submit = (event: Event) => {
     const entered = enteredIn(event);
     go(
       linkWith({
         ...Object.fromEntries(Object.keys(query).map((name) => [name, null])),
         ...entered,
-        from: pointOf(entered.from?.trim() ?? ""),
+        from: pointOf(entered.from ?? "", chosen),
       }),
     );
   };

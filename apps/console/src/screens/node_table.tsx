@@ -1,4 +1,5 @@
 // The table of nodes, apart from their screens, because the overview shows it too.
+import { linkTo } from "../data/address";
 import type { Schema } from "../data/api";
 import { AsOf, diskWords, isStale, NodeLink, NodeState } from "../parts/figures";
 import { Table, type Column } from "../parts/table";
@@ -13,7 +14,12 @@ export const connectionsOf = ({ usage }: Row) => <Count of={usage?.connections} 
 
 export function Restart({ row }: { row: Row }) {
   if (row.state === "away") return <None />;
-  return row.can_stop ? <State tone="good">safe to restart</State> : <State tone="warning">not safe to restart</State>;
+  if (row.can_stop) return <State tone="good">safe to restart</State>;
+  return (
+    <a href={linkTo("node", { node: row.node })} title={row.can_stop_says.split("\n")[0]}>
+      <State tone="warning">not safe to restart</State>
+    </a>
+  );
 }
 
 const columns: Column<Row>[] = [

@@ -150,7 +150,7 @@ function Whole({ row }: { row: Row }) {
               <Restart row={row} />
             </p>
           )}
-          {row.state !== "away" && !row.can_stop && <Foreign text={row.can_stop_says.trim()} lines />}
+          {row.state !== "away" && <Foreign text={row.can_stop_says.trim()} lines />}
         </Card>
         <Details row={row} />
       </div>

@@ -1,8 +1,8 @@
 // One topic: who leads, and what would one more failure do?
 import { linkTo, useQuery, type Names } from "../data/address";
-import { at, send, type Schema } from "../data/api";
-import { useAsked, useLive } from "../data/live";
-import { lacks, whyNot } from "../data/rights";
+import { at, type Schema } from "../data/api";
+import { useLive } from "../data/live";
+import { lacks } from "../data/rights";
 import {
   AsOf,
   backlogFigures,
@@ -18,14 +18,14 @@ import {
   Said,
   undecidedFigure,
 } from "../parts/figures";
-import { Action, Field, numberIn, SelectField, type Entered } from "../parts/forms";
 import { charts, History } from "../parts/history";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Pages, Table, type Column } from "../parts/table";
-import { Count, Foreign, None, Size, State, Time } from "../parts/text";
+import { Count, None, State } from "../parts/text";
 import { command } from "../text/foreign";
-import { counted, span } from "../text/units";
+import { counted } from "../text/units";
 import { TopicRemoval } from "./topic_removal";
+import { TopicSettings } from "./topic_settings";
 import { Health, StoredBytes } from "./topics";
 
 type Partition = Schema["PartitionRow"];
@@ -64,100 +64,6 @@ const columns: Column<Partition>[] = [
   { title: "Size", look: "number", cell: (row) => <StoredBytes row={row} /> },
   { title: "Next offset", look: "number", cell: (row) => <Count of={row.next_offset} /> },
 ];
-
-function HistoryReach({ topic, period }: { topic: string; period: number }) {
-  const known = useAsked(at("/v1/topics/{topic}", { topic }), { round: 0 });
-  const all = known.data?.partitions.map((each) => each.history) ?? [];
-  const since = all.flatMap((each) => (each.since ? [each.since] : [])).sort()[0];
-  return (
-    <>
-      <p>{span(period)}, as far as the disk allows</p>
-      {since && (
-        <p>
-          reaches back to <Time at={since} />
-        </p>
-      )}
-      {all.some((each) => each.cut) && <State tone="bad">shortened for lack of space</State>}
-    </>
-  );
-}
-
-function consumedUntil({ retention, history_ms }: Schema["TopicRow"], isCompacted: boolean) {
-  if (isCompacted && retention.age_ms === 0) return "when their key has a later one";
-  const due =
-    retention.keep_ms > 0 ? `when they are ${span(retention.keep_ms)} old` : "when every group is done with them";
-  return history_ms > retention.keep_ms ? `${due}, unless history has them` : due;
-}
-
-function Settings({ row }: { row: Schema["TopicRow"] }) {
-  const { topic, retention } = row;
-  const configs = Object.entries(row.kafka_configs).map(([name, value]) => `${name}=${value}`);
-  const isCompacted = !!row.kafka_configs["cleanup.policy"]?.includes("compact");
-  const change = ({ partitions, replicas, compact, shared, times, ...rest }: Entered) =>
-    send(
-      "patch",
-      "/v1/topics/{topic}",
-      { topic },
-      {
-        partitions: numberIn(partitions),
-        replicas: numberIn(replicas),
-        compact: compact ? compact === "on" : undefined,
-        shared: shared ? shared === "yes" : undefined,
-        fetch_ignores_times: times ? times === "ignore" : undefined,
-        ...rest,
-      },
-    );
-  const action = (
-    <Action
-      label="Change"
-      title={`Settings of ${topic}`}
-      verb="Change"
-      whyNot={whyNot("manage", { topic })}
-      run={change}
-    >
-      <p>An empty field keeps its value, and 0 turns a limit off. The maximums also delete unconsumed messages.</p>
-      <Field label="Partitions: can only grow" name="partitions" type="number" min={1} />
-      {isCompacted && <p>A compacted topic can grow only while it is empty.</p>}
-      <Field label="Replicas" name="replicas" type="number" min={1} />
-      <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
-      <Field label="History: replay consumed messages for" name="history" placeholder="such as 1d, or default" />
-      <Field label="Maximum age" name="retain_age" placeholder="such as 30d" />
-      <Field label="Maximum size of each partition" name="retain_bytes" placeholder="such as 10GB" />
-      <Field label="Keep what is discarded in the trash for" name="trash" placeholder="such as 12h, or default" />
-      <SelectField label="Compaction: remove a key’s older messages for good" name="compact" of={["", "on", "off"]} />
-      <SelectField label="If it is an AMQP queue: shared with Kafka’s clients" name="shared" of={["", "yes", "no"]} />
-      <SelectField label="Delays and expiry, for Kafka’s consumers" name="times" of={["", "apply", "ignore"]} />
-    </Action>
-  );
-  return (
-    <Card title="Settings" aside={action}>
-      <Facts
-        of={{
-          Created: <Time at={row.created} />,
-          Replication: `${counted(row.replicas, "replica")}, durability ${row.durability}`,
-          Partitioner: row.partitioner,
-          "Kafka’s consumers": row.fetch_ignores_times && "ignore delays and expiry",
-          "Kafka configs": configs.length > 0 && <Foreign text={configs.join(" ")} most={4096} />,
-          Compaction: isCompacted && "keeps each key’s last message",
-          "Consumed messages are deleted": consumedUntil(row, isCompacted),
-          History: row.history_ms > 0 ? <HistoryReach topic={topic} period={row.history_ms} /> : "none",
-          Trash: retention.trash_ms !== undefined && (retention.trash_ms > 0 ? span(retention.trash_ms) : "none"),
-          "Unconsumed messages are deleted": (
-            <>
-              {retention.age_ms > 0 && <p>when they are {span(retention.age_ms)} old</p>}
-              {retention.bytes > 0 && (
-                <p>
-                  when a partition exceeds <Size bytes={retention.bytes} />
-                </p>
-              )}
-              {retention.age_ms + retention.bytes === 0 && "never"}
-            </>
-          ),
-        }}
-      />
-    </Card>
-  );
-}
 
 const topicCharts = [charts.rates, { ...charts.lag, title: "Lag, summed over all groups" }, charts.dead];
 
@@ -203,7 +109,7 @@ function Whole({ row }: { row: Schema["TopicRow"] }) {
         <Pages next={partitions.data?.next} />
       </Card>
       <div class="columns">
-        <Settings row={row} />
+        <TopicSettings row={row} />
         <TopicRemoval topic={topic} />
       </div>
     </>

@@ -2,6 +2,7 @@
 import { go, linkTo, useQuery } from "../data/address";
 import { at, send, session, type Asking, type Schema } from "../data/api";
 import { whyNot } from "../data/rights";
+import { DurationField } from "../parts/duration_field";
 import { AsOf, backlogColumns, inColumn, isStale, nameOf, NoTopics } from "../parts/figures";
 import { Action, Field, numberIn, type Entered } from "../parts/forms";
 import { Screen } from "../parts/layout";
@@ -67,7 +68,7 @@ function NewTopic() {
       <Field label="Name" name="topic" required />
       <Field label="Partitions (can only grow later)" name="partitions" type="number" min={1} placeholder="1" />
       <Field label="Replicas" name="replicas" type="number" min={1} placeholder="the node’s default" />
-      <Field label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
+      <DurationField label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
     </Action>
   );
 }

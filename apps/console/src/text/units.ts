@@ -33,12 +33,6 @@ export function clock(ms: number, zone: Zone): string {
   return Number.isNaN(date.getTime()) ? "never" : date.toISOString().replace("T", " ").replace("Z", "");
 }
 
-/** The time that `clock` would write so; NaN if the text is none. */
-export const fromClock = (text: string, zone: Zone) =>
-  /^\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d(\.\d+)?)?$/.test(text)
-    ? Date.parse(text.replace(" ", "T") + (zone === "UTC" ? "Z" : ""))
-    : NaN;
-
 /** Many sentences of the node lack capital and stop. One that begins with a name keeps its spelling. */
 export const sentence = (text: string) =>
   text
