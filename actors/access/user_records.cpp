@@ -14,6 +14,20 @@ wall_time time_in(const json& from, const char* key) {
   return wall_time{std::chrono::milliseconds{from.value(key, std::int64_t{0})}};
 }
 
+user_token token_from(const json& from) {
+  user_token made{from.at("id").get<std::string>(),
+                  from.at("name").get<std::string>(),
+                  from.at("sha256").get<std::string>(),
+                  time_in(from, "made"),
+                  time_in(from, "ends"),
+                  time_in(from, "seen"),
+                  from.value("from", words{}),
+                  {from.value("scram_sha256", ""), from.value("scram_sha512", "")}};
+  // Release 0.3.0 ignores the field, and drops it whenever it writes the record.
+  made.is_login = from.value("login", has_form_of_login(made));
+  return made;
+}
+
 user user_from(std::string_view name, const json& from) {
   user made{.name = std::string{name},
             .serial = from.at("serial").get<std::uint64_t>(),
@@ -28,14 +42,7 @@ user user_from(std::string_view name, const json& from) {
     if (const auto known = parse_grant(each))
       made.grants.push_back(*known);
   for (const auto& each : from.value("tokens", json::array()))
-    made.tokens.push_back({each.at("id").get<std::string>(),
-                           each.at("name").get<std::string>(),
-                           each.at("sha256").get<std::string>(),
-                           time_in(each, "made"),
-                           time_in(each, "ends"),
-                           time_in(each, "seen"),
-                           each.value("from", words{}),
-                           {each.value("scram_sha256", ""), each.value("scram_sha512", "")}});
+    made.tokens.push_back(token_from(each));
   const auto limits = from.value("limits", json::object());
   for (std::size_t i = 0; i < user_limit_names.size(); ++i)
     if (const auto found = limits.find(std::string{user_limit_names[i]}); found != limits.end())
@@ -68,6 +75,7 @@ std::string to_text(const user& who) {
                               {"ends", each.ends.time_since_epoch().count()},
                               {"seen", each.seen.time_since_epoch().count()},
                               {"from", each.from},
+                              {"login", each.is_login},
                               {"scram_sha256", each.scram[0]},
                               {"scram_sha512", each.scram[1]}});
   for (std::size_t i = 0; i < user_limit_names.size(); ++i)

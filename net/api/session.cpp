@@ -8,9 +8,6 @@ namespace waybill::api {
 
 namespace {
 
-constexpr std::chrono::hours login_lasts{12};
-constexpr std::string_view login_token_name = "console-";
-
 std::pair<std::string, std::string> cookie_header(const call& c, const std::string& token,
                                                   std::chrono::seconds lasts) {
   return {"Set-Cookie",
@@ -29,6 +26,10 @@ reply describe_session(call& c) {
                                 node.shows_bodies});
 }
 
+token_wish console_token() {
+  return {std::string{console_login_prefix} + tls::random_text(login_name_letters), login_duration};
+}
+
 /// A password is exchanged for a token, as by `waybill login`. So every node takes the cookie.
 reply log_in(call& c) {
   const auto& who = c.by()->who();
@@ -37,13 +38,9 @@ reply log_in(call& c) {
   if (who.by == identity::kind::token)
     token = login_of(c.request()).given.reveal();
   else if (who.by == identity::kind::password)
-    token = c.depot()
-                .set_user(who.user,
-                          {.token = token_wish{std::string{login_token_name} + tls::random_text(6),
-                                               login_lasts}})
-                .token;
+    token = c.depot().set_user(who.user, {.token = console_token()}).token;
   told.headers.push_back(
-      cookie_header(c, token, token.empty() ? std::chrono::hours{0} : login_lasts));
+      cookie_header(c, token, token.empty() ? std::chrono::hours{0} : login_duration));
   return told;
 }
 
@@ -53,7 +50,7 @@ reply log_out(call& c) {
   const auto table = c.node().users.table();
   if (const auto* record = who.by == identity::kind::token ? table->with_token(who.proof) : nullptr)
     for (const auto& each : record->tokens)
-      if (each.id == who.proof && each.name.starts_with(login_token_name))
+      if (each.id == who.proof && each.is_login && each.name.starts_with(console_login_prefix))
         c.depot().set_user(who.user, {.revoke = each.id});
   reply told{json_of(logout_answer{})};
   told.headers.push_back(cookie_header(c, "", {}));

@@ -5,8 +5,6 @@ namespace waybill::frontend {
 
 namespace {
 
-constexpr milliseconds own_token_max = std::chrono::hours{12};
-
 /// The changes that a user may make to itself. A stolen token must not yield another secret.
 bool is_own_matter(const identity& who, const user_change& c) {
   const bool is_of_secrets = c.name == who.user && c.what == user_change::kind::set &&
@@ -16,7 +14,7 @@ bool is_own_matter(const identity& who, const user_change& c) {
     return is_of_secrets && c.revoked == who.proof && !c.password && !c.token &&
            !c.ends_connections;
   const bool is_short =
-      !c.token || (c.token->ends != wall_time{} && c.token->ends - c.token->made <= own_token_max);
+      !c.token || (c.token->ends != wall_time{} && c.token->ends - c.token->made <= login_duration);
   return who.by == identity::kind::password && is_of_secrets && is_short;
 }
 
@@ -44,8 +42,13 @@ void client_context::list_users(callback<result<user_list>> then) {
 }
 
 void client_context::change_user(user_request request, callback<result<user_details>> then) {
-  if (is_own_matter(who(), request.change))
+  if (auto& change = request.change; is_own_matter(who(), change)) {
+    if (who().by == identity::kind::password)
+      change.by_password = who().proof;
+    if (change.token) // an administrator may also create a token for itself on purpose
+      change.token->is_login = !administers() || has_form_of_login(*change.token);
     return apply_change(request, std::move(then));
+  }
   if_granted(
       {need{}}, [this, request = std::move(request), then] { apply_change(request, then); }, then);
 }

@@ -121,8 +121,11 @@ login_verdict judge_login(const user_table& table, openness how, const login_cla
   if (claim.shows == nothing && !claim.from.certificate.empty())
     return judge_certificate(table, claim);
   const auto* named = claim.user == anonymous ? nullptr : table.find(claim.user);
-  if (named && claim.shows == password)
-    return check_password{known_as(*named, identity::kind::password, claim.from), named->password};
+  if (named && claim.shows == password) {
+    auto made = known_as(*named, identity::kind::password, claim.from);
+    made.proof = named->password;
+    return check_password{std::move(made), named->password};
+  }
   if (named && named->is_local && named->name == claim.from.system_user)
     return known_as(*named, identity::kind::system_user, claim.from);
   if (named)

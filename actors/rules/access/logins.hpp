@@ -36,7 +36,7 @@ struct identity {
   enum class kind : std::uint8_t { owner, system_user, certificate, token, password, nothing };
   kind by = kind::nothing;
   std::string user;
-  std::string proof{};      ///< the token's id, or the name in the certificate
+  std::string proof{};      ///< the token's id, the name in the certificate, or the password's hash
   std::uint64_t serial = 0; ///< of the user's record at the login
   wall_time ends{};         ///< when the token or certificate ends; the clock's epoch: never
   bool is_here = false;

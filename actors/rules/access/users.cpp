@@ -55,6 +55,8 @@ result<void> change_tokens(user& who, const user_change& change, wall_time now) 
                                       "` lists them"};
   std::erase_if(who.tokens,
                 [now](const auto& each) { return each.ends != wall_time{} && each.ends <= now; });
+  if (change.password || change.ends_connections)
+    std::erase_if(who.tokens, [](const user_token& each) { return each.is_login; });
   if (const auto used = std::ranges::find(who.tokens, change.seen, &user_token::id);
       used != who.tokens.end())
     used->seen = now;
@@ -116,6 +118,14 @@ void note_revoked(const user& before, user& next) {
 }
 
 } // namespace
+
+bool has_form_of_login(const user_token& token) {
+  const auto is_named_with = [&name = token.name](std::string_view prefix) {
+    return name.starts_with(prefix) && name.size() == prefix.size() + login_name_letters;
+  };
+  return token.ends - token.made == login_duration &&
+         (is_named_with(console_login_prefix) || is_named_with(command_login_prefix));
+}
 
 user inherited_anonymous() {
   return {.name = std::string{anonymous}, .serial = 1, .is_inherited = true, .grants = {grant{}}};
@@ -181,6 +191,10 @@ result<user> changed(const user_table& table, const user* before, const user_cha
                      wall_time now) {
   if (const auto fits = look_at_name(table, before, change); !fits)
     return fits.error();
+  // A connection outlives its password, and a login may be under way while that is changed.
+  if (before && change.by_password && change.by_password != before->password)
+    return failure{ec::not_allowed, "the password of " + change.name +
+                                        " has changed since this login: log in again"};
   const bool removes = change.what == user_change::kind::remove;
   auto next = before && !removes ? *before : user{.name = change.name, .is_removed = removes};
   const auto* last = table.record_of(change.name);

@@ -28,8 +28,18 @@ struct user_token {
   std::vector<std::string> from{};  ///< networks; none: any
   /// By `scram_mechanism`: the stored key and the server key, in base64. Empty: there are none yet.
   std::array<std::string, 2> scram{};
+  bool is_login = false; ///< it was obtained with the user's password, and ends with that
   friend bool operator==(const user_token&, const user_token&) = default;
 };
+
+/// The token of a login is named with one of these prefixes and so many random letters.
+inline constexpr std::string_view console_login_prefix = "console-",
+                                  command_login_prefix = "login-";
+inline constexpr std::size_t login_name_letters = 6;
+/// Also the longest that a token can last which a user creates for itself.
+inline constexpr std::chrono::hours login_duration{12};
+/// Whether name and duration are exactly those that the console or `waybill login` asks for.
+[[nodiscard]] bool has_form_of_login(const user_token& token);
 
 enum class user_limit : std::uint8_t { connections, partitions, publish_bytes, deliver_bytes };
 inline constexpr std::array<std::string_view, 4> user_limit_names{"connections", "partitions",
@@ -101,12 +111,15 @@ struct user_change {
   std::string seen{};                    ///< the id of a token that was used just now
   std::map<user_limit, std::optional<std::uint64_t>> limits{};
   bool ends_connections = false;
+  /// The hash of the password with which the user itself has logged in to ask for this change.
+  std::optional<std::string> by_password{};
 };
 
-/// The user's next record, without expired tokens.
+/// The user's next record, without expired tokens. A change that sets or removes the password, or
+/// ends the connections, also revokes the tokens of logins.
 /// @param before the current record; null: there is no such user
 /// @errors `bad_name`, `bad_argument`, `not_found`, `limit_reached`; `not_allowed`: no
-///   administrator would be left
+///   administrator would be left, or `by_password` is no longer the user's
 [[nodiscard]] result<user> changed(const user_table& table, const user* before,
                                    const user_change& change, wall_time now);
 /// Above `last` and not below the clock, so that a record lost in the meantime stays the older one.

@@ -1,4 +1,5 @@
 // `waybill login` and `logout`: a password once, and a token for the day.
+#include "actors/rules/access/users.hpp"
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/text.hpp"
 #include "tls/authority.hpp"
@@ -7,7 +8,6 @@ namespace waybill::cli {
 
 namespace {
 
-constexpr std::chrono::hours login_lasts{12};
 constexpr std::size_t token_id_begins = 3, token_id_letters = 8;
 
 status log_in(context& c, const std::string& servers) {
@@ -18,11 +18,11 @@ status log_in(context& c, const std::string& servers) {
     given.secret = read_password("Password of " + given.user);
   if (!servers.empty())
     c.servers = servers;
-  const auto ends = this_moment() + login_lasts;
+  const auto ends = this_moment() + login_duration;
   client depot = c.connect();
   const auto cluster = depot.cluster();
-  const auto made = depot.set_user(
-      given.user, {.token = token_wish{"login-" + tls::random_text(6), login_lasts}});
+  const auto name = std::string{command_login_prefix} + tls::random_text(login_name_letters);
+  const auto made = depot.set_user(given.user, {.token = token_wish{name, login_duration}});
   keep_login({c.servers, given.user, made.token,
               given.ca_file.empty() ? "" : std::filesystem::absolute(given.ca_file).string(), ends,
               c.as.fingerprint(), cluster});

@@ -62,6 +62,45 @@ std::string url_tail_of(client& depot, const std::string& host) {
   return "@" + host + (authority.empty() ? "" : "?ca=" + authority);
 }
 
+bool has_token(const user_info& who, const std::string& token) {
+  return std::ranges::any_of(
+      who.tokens, [&token](const auto& each) { return token.starts_with("wb_" + each.id); });
+}
+
+/// A new password ends the login that asks for it, and the node may close the connection before it
+/// answers. The new password then shows whether the change was made.
+updated_user set_own_password(context& c, client& depot, const user_settings& s) {
+  const auto token = c.as.given.secret;
+  static_cast<void>(depot.list_users()); // the login is valid so far
+  try {
+    return depot.set_user(s.name, s.update);
+  } catch (const client_error& refusal) {
+    c.as.given.user = s.name;
+    c.as.given.secret = s.update.password.value_or("");
+    try {
+      if (auto now = user_called(c.connect().list_users(), s.name); !has_token(now, token))
+        return {std::move(now)};
+    } catch (const client_error&) {
+      throw refusal;
+    }
+    throw;
+  }
+}
+
+updated_user set_user(context& c, client& depot, const user_settings& s) {
+  const auto kept = s.update.password.value_or("").empty() ? std::nullopt : read_login();
+  if (!kept || kept->user != s.name || kept->token != c.as.given.secret)
+    return depot.set_user(s.name, s.update);
+  if (s.update.token) // the answer that has the token could be lost
+    throw usage_error{"A new password ends this login: create the token with another command."};
+  auto made = set_own_password(c, depot, s);
+  if (!has_token(made.user, kept->token)) {
+    std::filesystem::remove(login_file());
+    c.err.note("Your login has ended with the old password: run `waybill login` again.");
+  }
+  return made;
+}
+
 status change_user(context& c, user_settings s, user_change::kind how) {
   if (s.wants_token || !s.url_host.empty()) {
     s.update.token = s.token;
@@ -72,8 +111,8 @@ status change_user(context& c, user_settings s, user_change::kind how) {
   const auto url_tail = url_tail_of(depot, s.url_host);
   if (s.asks_password)
     s.update.password = ask_new_password(s.name);
-  const auto made = how == user_change::kind::add ? depot.add_user(s.name, s.update)
-                                                  : depot.set_user(s.name, s.update);
+  const auto made =
+      how == user_change::kind::add ? depot.add_user(s.name, s.update) : set_user(c, depot, s);
   tell_changed(c, made, url_tail);
   const auto& who = made.user;
   if (who.name != anonymous && !who.has_password && !who.is_local && who.tokens.empty() &&
@@ -219,7 +258,7 @@ void add_user_commands(command_spec& app, context& c) {
       all, c, s,
       {"password", "Change a user's password",
        "Prompts for the password; in a script, it is read from the first line of standard "
-       "input. Tokens from `waybill login` stay valid until they expire or are revoked.\n"
+       "input. The user's sessions in the console and from `waybill login` end.\n"
        "Example: waybill user password anna"},
       [](user_settings& to) { to.asks_password = true; });
   add_argument(password, end_connections_argument(s->update));

@@ -32,3 +32,4 @@ waybill_test(actors_alone_test PROGRAM single_actor_tests
 waybill_test(crossing_test PROGRAM single_actor_tests SOURCES crossing_test.cpp LABELS sanitize-node)
 target_compile_definitions(single_actor_tests PRIVATE
   WAYBILL_SAMPLES="${PROJECT_SOURCE_DIR}/tests/format/samples")
+waybill_test(user_records_test SOURCES user_records_test.cpp LIBRARIES waybill_access)

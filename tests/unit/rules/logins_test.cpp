@@ -140,6 +140,37 @@ TEST_CASE("a new password ends connections only where that is asked for") {
   CHECK_FALSE(r.holds(in));
 }
 
+TEST_CASE("the token of a login ends with its password, and any other token stays") {
+  register_of_users r;
+  r.add({.name = "anna", .password = "one", .token = user_token{"own", "login-backup", "hash"}});
+  REQUIRE(r.apply({.name = "anna",
+                   .token = user_token{
+                       .id = "id", .name = "day", .hash = "hash", .is_login = true}}) == ec::none);
+  const auto in = std::get<identity>(r.judge(with_token()));
+  REQUIRE(r.apply({.name = "anna", .granted = {grant{}}}) == ec::none);
+  CHECK(r.holds(in));
+  user_change change{.name = "anna"};
+  SECTION("it is changed") { change.password = "two"; }
+  SECTION("it is removed") { change.password = ""; }
+  SECTION("the connections are ended") { change.ends_connections = true; }
+  REQUIRE(r.apply(change) == ec::none);
+  CHECK_FALSE(r.holds(in));
+  CHECK(r.who(with_token()) == "refused");
+  CHECK(r.table.find("anna")->revoked == std::vector<std::string>{"id"});
+  CHECK(r.table.with_token("own") != nullptr);
+}
+
+TEST_CASE("a login with a former password gets no token, and cannot set the password again") {
+  register_of_users r;
+  r.add({.name = "anna", .password = "one"});
+  const auto in = std::get<check_password>(r.judge({.user = "anna", .shows = by_password})).then;
+  REQUIRE(r.apply({.name = "anna", .password = "two", .by_password = in.proof}) == ec::none);
+  CHECK(r.apply(
+            {.name = "anna", .token = user_token{"id", "day", "hash"}, .by_password = in.proof}) ==
+        ec::not_allowed);
+  CHECK(r.apply({.name = "anna", .password = "three", .by_password = in.proof}) == ec::not_allowed);
+}
+
 TEST_CASE("the last administrator stays, and a change that is wrong in part changes nothing") {
   register_of_users r;
   r.add({.name = "anna", .granted = {grant{}}});
