@@ -4,7 +4,7 @@ add_library(waybill_admin STATIC
   diagnosis.cpp discards.cpp open_transactions.cpp topic_notes.cpp
   auditing.cpp browsing.cpp clients.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   amqp_message.cpp message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
-  amqp.cpp amqp_queues.cpp amqp_requests.cpp argument.cpp given_arguments.cpp requests.cpp setting_arguments.cpp
+  amqp.cpp amqp_grants.cpp amqp_queues.cpp amqp_requests.cpp argument.cpp given_arguments.cpp requests.cpp setting_arguments.cpp
   definitions/amqp_arguments.cpp definitions/apply.cpp definitions/definitions.cpp definitions/document.cpp
   definitions/export.cpp definitions/plan.cpp definitions/plan_amqp.cpp definitions/rabbitmq.cpp
   definitions/rabbitmq_import.cpp definitions/policy_conversion.cpp definitions/policy_preview.cpp definitions/route_graph.cpp

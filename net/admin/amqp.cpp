@@ -1,6 +1,7 @@
 // Turns requests into definitions, and the node's list of definitions into views.
 #include "net/admin/amqp.hpp"
 
+#include "net/admin/amqp_grants.hpp"
 #include "net/admin/amqp_queues.hpp"
 #include "net/admin/definitions/amqp_arguments.hpp"
 #include "net/admin/definitions/apply.hpp"
@@ -16,13 +17,21 @@
 
 namespace waybill::admin {
 
-WAYBILL_TABLE(amqp_vhost_view, "AmqpVhost", "",
-              {
-                  WAYBILL_JSON(vhost, "vhost"),
-                  WAYBILL_JSON(queues, "queues"),
-                  WAYBILL_JSON(topic_prefix, "topic_prefix",
-                               "How its topics begin, and its names in grants"),
-              });
+WAYBILL_TABLE(
+    amqp_vhost_view, "AmqpVhost", "",
+    {
+        WAYBILL_JSON(vhost, "vhost"),
+        WAYBILL_JSON(queues, "queues"),
+        WAYBILL_JSON(topic_prefix, "topic_prefix", "How its topics begin, and its names in grants"),
+        WAYBILL_JSON(missing_to_declare, "missing_to_declare",
+                     "With check_grants: a grant for lack of which the caller can declare no queue "
+                     "or exchange")
+            .or_absent(),
+        WAYBILL_JSON(missing_to_bind, "missing_to_bind", "Likewise for bindings").or_absent(),
+        WAYBILL_JSON(missing_for_policies, "missing_for_policies",
+                     "Likewise for setting and deleting policies")
+            .or_absent(),
+    });
 WAYBILL_TABLE(amqp_policy_view, "AmqpPolicy", "",
               {
                   WAYBILL_JSON(policy, "policy"),
@@ -43,6 +52,9 @@ WAYBILL_TABLE(
         WAYBILL_JSON(arguments, "arguments", "Null if a name in them is not UTF-8")
             .one_of("object null"),
         WAYBILL_JSON(vhost, "vhost"),
+        WAYBILL_JSON(missing_to_delete, "missing_to_delete",
+                     "With check_grants: a grant that the caller lacks to unbind it")
+            .or_absent(),
     });
 WAYBILL_TABLE(amqp_declared, "AmqpDeclared", "",
               {
@@ -58,8 +70,8 @@ WAYBILL_TABLE(amqp_deleted, "AmqpDeleted", "",
               });
 
 void add_amqp_schemas(schema_set& to) {
-  to.add<amqp_exchange_info, counted_amqp_queue, amqp_queue_details, amqp_vhost_view,
-         amqp_policy_view, amqp_binding_view, amqp_declared, amqp_deleted>();
+  to.add<amqp_exchange_info, amqp_exchange_view, counted_amqp_queue, amqp_queue_details,
+         amqp_vhost_view, amqp_policy_view, amqp_binding_view, amqp_declared, amqp_deleted>();
 }
 
 client_error amqp_not_found(const std::string& what, std::string_view list_command) {
@@ -167,6 +179,27 @@ model::binding_definition binding_from(const amqp_binding_request& request) {
   return binding;
 }
 
+/// Arguments are equal whatever their order and the width of their numbers.
+std::vector<model::binding_definition> stored_bindings(admin_api& cluster,
+                                                       const model::binding_definition& wanted) {
+  const auto arguments = amqp::canonical_table(wanted.arguments);
+  auto all = granted_in(cluster, wanted.vhost).bindings;
+  std::erase_if(all, [&](const model::binding_definition& each) {
+    return each.source != wanted.source || each.destination != wanted.destination ||
+           each.to_exchange != wanted.to_exchange || each.routing_key != wanted.routing_key ||
+           amqp::canonical_table(each.arguments) != arguments;
+  });
+  return all;
+}
+
+template <class Definition>
+void expect_new_among(const std::vector<Definition>& all, std::string_view kind,
+                      const Definition& wanted) {
+  if (has_definition(all, wanted.name))
+    throw client_error{{ec::bad_argument, "the " + amqp::named(kind, wanted.name, wanted.vhost) +
+                                              " already exists: choose another name"}};
+}
+
 model::amqp_policy_definition policy_from(const amqp_policy_request& request) {
   auto policy = request.policy;
   policy.definition = table_from_text(request.definition, "definition");
@@ -267,6 +300,31 @@ std::optional<std::string> policy_warning(admin_api& cluster, const amqp_removal
 
 // ---- Declaring ----------------------------------------------------------------------------------
 
+void expect_new_vhost(admin_api& cluster, const std::string& name) {
+  if (has_definition(granted_in(cluster, {}).vhosts, name))
+    throw client_error{{ec::bad_argument, "the virtual host '" + amqp::escaped(name) +
+                                              "' already exists: choose another name"}};
+}
+
+void expect_new(admin_api& cluster, const amqp_policy_request& request) {
+  expect_new_among(granted_in(cluster, request.policy.vhost).policies, "policy", request.policy);
+}
+
+void expect_new(admin_api& cluster, const amqp_exchange_request& request) {
+  expect_new_among(granted_in(cluster, request.exchange.vhost).exchanges, "exchange",
+                   request.exchange);
+}
+
+void expect_new(admin_api& cluster, const amqp_queue_request& request) {
+  expect_new_among(granted_in(cluster, request.queue.vhost).queues, "queue", request.queue);
+}
+
+void expect_new(admin_api& cluster, const amqp_binding_request& request) {
+  if (!stored_bindings(cluster, binding_from(request)).empty())
+    throw client_error{
+        {ec::bad_argument, "a binding with this key and these arguments already exists"}};
+}
+
 amqp_vhost_view create_vhost(admin_api& cluster, const std::string& name) {
   ask(cluster, model::declare_amqp_request{{.vhosts = {{name}}}});
   return vhost_view(name, granted_in(cluster, {}));
@@ -341,13 +399,7 @@ amqp_deleted delete_queue(admin_api& cluster, const amqp_removal& request) {
 
 amqp_binding_view delete_binding(admin_api& cluster, const amqp_binding_request& request) {
   const auto wanted = binding_from(request);
-  const auto arguments = amqp::canonical_table(wanted.arguments);
-  auto all = granted_in(cluster, request.vhost).bindings;
-  std::erase_if(all, [&](const model::binding_definition& each) {
-    return each.source != wanted.source || each.destination != wanted.destination ||
-           each.to_exchange != wanted.to_exchange || each.routing_key != wanted.routing_key ||
-           amqp::canonical_table(each.arguments) != arguments;
-  });
+  auto all = stored_bindings(cluster, wanted);
   if (all.empty())
     throw amqp_not_found("binding with this key and these arguments from " +
                              amqp::named("exchange", request.source, request.vhost) + " to that " +

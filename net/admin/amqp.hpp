@@ -13,6 +13,8 @@ struct amqp_vhost_view {
   std::string vhost;
   std::uint64_t queues = 0;
   std::string topic_prefix{};
+  /// See amqp_grants.hpp.
+  std::string missing_to_declare{}, missing_to_bind{}, missing_for_policies{};
 };
 WAYBILL_HAS_TABLE(amqp_vhost_view);
 struct amqp_policy_view {
@@ -27,6 +29,7 @@ struct amqp_binding_view {
   std::string source, destination, destination_type, routing_key;
   raw_json arguments{};
   std::string vhost{};
+  std::string missing_to_delete{}; ///< see amqp_grants.hpp
 };
 WAYBILL_HAS_TABLE(amqp_binding_view);
 struct amqp_declared {
@@ -68,6 +71,14 @@ WAYBILL_HAS_TABLE(amqp_deleted);
                                                         const amqp_policy_request& request);
 [[nodiscard]] std::optional<std::string> policy_warning(admin_api& cluster,
                                                         const amqp_removal& request);
+
+// For a caller who means to create something: these throw `bad_argument` if it exists. They read
+// the coordinator's current definitions, but reserve nothing.
+void expect_new_vhost(admin_api& cluster, const std::string& name);
+void expect_new(admin_api& cluster, const amqp_policy_request& request);
+void expect_new(admin_api& cluster, const amqp_exchange_request& request);
+void expect_new(admin_api& cluster, const amqp_queue_request& request);
+void expect_new(admin_api& cluster, const amqp_binding_request& request);
 
 amqp_vhost_view create_vhost(admin_api& cluster, const std::string& name);
 amqp_policy_view set_policy(admin_api& cluster, const amqp_policy_request& request);

@@ -1,6 +1,7 @@
 // AMQP's virtual hosts, policies, exchanges, queues and bindings over HTTP.
 #include "net/api/commands/parts.hpp"
 
+#include "net/admin/amqp_grants.hpp"
 #include "net/admin/amqp_queues.hpp"
 
 namespace waybill::api::commands {
@@ -10,6 +11,20 @@ namespace {
 template <class View>
 reply amqp_list(const std::vector<View>& all) {
   return list_of(all, [](const View& each) { return json_of(each); });
+}
+
+template <class View>
+std::vector<View> with_grants_checked(const call& c, std::vector<View> all) {
+  if (is_on(c, "check_grants"))
+    for (auto& each : all)
+      admin::note_missing_grants(each, c.by()->grants());
+  return all;
+}
+
+template <class Request>
+void check_if_new(const call& c, const Request& request) {
+  if (is_on(c, "if_new"))
+    admin::expect_new(c.depot(), request);
 }
 
 admin::amqp_selection amqp_selection_of(const call& c) {
@@ -31,18 +46,42 @@ void confirm_policy_change(call& c, const std::string& name, const Request& requ
     throw bad_argument("this " + *warning + ": repeat it with confirm=" + name);
 }
 
+reply list_amqp_vhosts(call& c) {
+  return amqp_list(with_grants_checked(c, admin::list_vhosts(c.depot())));
+}
+
+reply put_amqp_vhost(call& c) {
+  const auto name = c.required("vhost");
+  if (is_on(c, "if_new"))
+    admin::expect_new_vhost(c.depot(), name);
+  return json_of(admin::create_vhost(c.depot(), name));
+}
+
+reply list_amqp_policies(call& c) {
+  return amqp_list(admin::list_policies(c.depot(), amqp_selection_of(c)));
+}
+
 reply put_amqp_policy(call& c) {
   admin::amqp_policy_request request;
   request.policy.name = c.required("policy");
   c.read(admin::set_policy_arguments(request));
+  check_if_new(c, request);
   confirm_policy_change(c, request.policy.name, request);
   return json_of(admin::set_policy(c.depot(), request));
+}
+
+reply list_amqp_exchanges(call& c) {
+  std::vector<admin::amqp_exchange_view> all;
+  for (auto& each : admin::list_exchanges(c.depot(), amqp_selection_of(c)))
+    all.push_back({std::move(each)});
+  return amqp_list(with_grants_checked(c, std::move(all)));
 }
 
 reply put_amqp_exchange(call& c) {
   admin::amqp_exchange_request request;
   request.exchange.name = c.required("exchange");
   c.read(admin::declare_exchange_arguments(request));
+  check_if_new(c, request);
   return json_of(admin::declare_exchange(c.depot(), request));
 }
 
@@ -54,16 +93,30 @@ reply list_amqp_queues(call& c) {
 }
 
 reply get_amqp_queue(call& c) {
-  return json_of(
-      admin::describe_queue(c.depot(), c.required("queue"), c.text("vhost").value_or("/")));
+  auto found = admin::describe_queue(c.depot(), c.required("queue"), c.text("vhost").value_or("/"));
+  found.bindings = with_grants_checked(c, std::move(found.bindings));
+  return json_of(found);
 }
 
 reply put_amqp_queue(call& c) {
   admin::amqp_queue_request request;
   request.queue.name = c.required("queue");
   c.read(admin::declare_queue_arguments(request));
+  check_if_new(c, request);
   return json_of(admin::declare_queue(c.depot(), request));
 }
+
+reply list_amqp_bindings(call& c) {
+  return amqp_list(with_grants_checked(c, admin::list_bindings(c.depot(), amqp_selection_of(c))));
+}
+
+reply bind_amqp(call& c) {
+  const auto request = amqp_binding_of(c);
+  check_if_new(c, request);
+  return json_of(admin::add_binding(c.depot(), request));
+}
+
+reply unbind_amqp(call& c) { return json_of(admin::delete_binding(c.depot(), amqp_binding_of(c))); }
 
 reply delete_amqp_vhost(call& c) {
   admin::amqp_removal request{c.required("vhost")};
@@ -99,32 +152,22 @@ reply delete_amqp_queue(call& c) {
 } // namespace
 
 endpoints amqp_endpoints() {
-  const auto listing = [](auto list) {
-    return [list](call& c) { return amqp_list(list(c.depot(), amqp_selection_of(c))); };
-  };
-  const auto binding = [](auto change) {
-    return [change](call& c) -> reply { return json_of(change(c.depot(), amqp_binding_of(c))); };
-  };
-  return {{"listAmqpVhosts", lane::asking,
-           [](call& c) { return amqp_list(admin::list_vhosts(c.depot())); }},
-          {"createAmqpVhost", lane::asking,
-           [](call& c) -> reply {
-             return json_of(admin::create_vhost(c.depot(), c.required("vhost")));
-           }},
+  return {{"listAmqpVhosts", lane::asking, list_amqp_vhosts},
+          {"createAmqpVhost", lane::asking, put_amqp_vhost},
           {"deleteAmqpVhost", lane::asking, delete_amqp_vhost},
-          {"listAmqpPolicies", lane::asking, listing(admin::list_policies)},
+          {"listAmqpPolicies", lane::asking, list_amqp_policies},
           {"setAmqpPolicy", lane::asking, put_amqp_policy},
           {"deleteAmqpPolicy", lane::asking, delete_amqp_policy},
-          {"listAmqpExchanges", lane::asking, listing(admin::list_exchanges)},
+          {"listAmqpExchanges", lane::asking, list_amqp_exchanges},
           {"declareAmqpExchange", lane::asking, put_amqp_exchange},
           {"deleteAmqpExchange", lane::asking, delete_amqp_exchange},
           {"listAmqpQueues", lane::asking, list_amqp_queues},
           {"describeAmqpQueue", lane::asking, get_amqp_queue},
           {"declareAmqpQueue", lane::asking, put_amqp_queue},
           {"deleteAmqpQueue", lane::asking, delete_amqp_queue},
-          {"listAmqpBindings", lane::asking, listing(admin::list_bindings)},
-          {"bindAmqp", lane::asking, binding(admin::add_binding)},
-          {"unbindAmqp", lane::asking, binding(admin::delete_binding)}};
+          {"listAmqpBindings", lane::asking, list_amqp_bindings},
+          {"bindAmqp", lane::asking, bind_amqp},
+          {"unbindAmqp", lane::asking, unbind_amqp}};
 }
 
 } // namespace waybill::api::commands

@@ -14,6 +14,9 @@ reply create_topic(call& c) {
   admin::topic_request request;
   c.read(admin::create_topic_arguments(request));
   const bool is_new = admin::create_topic_if_missing(c.depot(), name, request);
+  if (!is_new && is_on(c, "if_new"))
+    throw client_error{
+        {ec::topic_exists, "topic \"" + name + "\" already exists: choose another name"}};
   const auto topic = c.depot().describe_topic(name);
   if (const auto other = admin::differences(request, topic); !is_new && !other.empty())
     throw client_error{{ec::topic_exists, "topic \"" + name +

@@ -41,7 +41,10 @@ reply add_user(call& c) {
     request.update.token = request.token;
   else if (request.has_token_settings())
     throw bad_argument("`expires` and `from` apply to a token: add `token`");
-  return admin::user_json(admin::add_user_if_missing(c.depot(), c.name("user"), request.update));
+  const auto name = c.name("user");
+  return admin::user_json(is_on(c, "if_new")
+                              ? c.depot().add_user(name, request.update)
+                              : admin::add_user_if_missing(c.depot(), name, request.update));
 }
 
 reply change_user(const call& c, const user_update& change) {

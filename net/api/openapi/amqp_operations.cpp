@@ -13,16 +13,22 @@ argument_list vhost_parameter() {
   return {*find_argument(admin::binding_arguments(request), "vhost")};
 }
 
+argument_list check_grants_parameter() {
+  return {{"check_grants", value_type::flag, "Name the grants that the caller lacks for changes"}};
+}
+
 void add_vhost_and_policy_operations(operation_table& table) {
   admin::amqp_selection only;
   constexpr std::string_view if_it_drops = "The policy's name, if the change can drop messages";
   admin::amqp_policy_request policy;
   admin::amqp_removal removal;
   table.add("GET /v1/amqp/vhosts", "listAmqpVhosts", "List the virtual hosts")
+      .with_query(check_grants_parameter())
       .returns_list("AmqpVhost");
   table
       .add("PUT /v1/amqp/vhosts/{vhost}", "createAmqpVhost",
            "Create a virtual host, unless it exists")
+      .creating()
       .returns("AmqpVhost");
   table
       .add("DELETE /v1/amqp/vhosts/{vhost}", "deleteAmqpVhost",
@@ -37,6 +43,7 @@ void add_vhost_and_policy_operations(operation_table& table) {
       .add("PUT /v1/amqp/policies/{policy}", "setAmqpPolicy",
            "Create or replace a policy; it also applies to existing queues and exchanges")
       .with_query(vhost_parameter())
+      .creating()
       .with_body(admin::set_policy_arguments(policy))
       .confirmed_in_body(if_it_drops)
       .returns("AmqpPolicy");
@@ -59,11 +66,13 @@ void add_amqp_operations(operation_table& table) {
   const auto vhost = vhost_parameter();
   table.add("GET /v1/amqp/exchanges", "listAmqpExchanges", "List the AMQP exchanges")
       .with_query(admin::amqp_list_arguments(only))
-      .returns_list("AmqpExchange");
+      .with_query(check_grants_parameter())
+      .returns_list("AmqpExchangeRow");
   table
       .add("PUT /v1/amqp/exchanges/{exchange}", "declareAmqpExchange",
            "Create an exchange, unless it exists in the same form")
       .with_query(vhost)
+      .creating()
       .with_body(admin::declare_exchange_arguments(exchange))
       .returns("AmqpDeclared");
   table
@@ -80,11 +89,13 @@ void add_amqp_operations(operation_table& table) {
       .add("GET /v1/amqp/queues/{queue}", "describeAmqpQueue",
            "Describe a queue: its bindings, its settings, and the policies that match it")
       .with_query(vhost)
+      .with_query(check_grants_parameter())
       .returns("AmqpQueueDetails");
   table
       .add("PUT /v1/amqp/queues/{queue}", "declareAmqpQueue",
            "Create a queue, unless it exists in the same form")
       .with_query(vhost)
+      .creating()
       .with_body(admin::declare_queue_arguments(queue))
       .returns("AmqpDeclared");
   table
@@ -95,9 +106,11 @@ void add_amqp_operations(operation_table& table) {
       .returns("AmqpDeleted");
   table.add("GET /v1/amqp/bindings", "listAmqpBindings", "List the bindings")
       .with_query(admin::list_bindings_arguments(only))
+      .with_query(check_grants_parameter())
       .returns_list("AmqpBinding");
   table.add("POST /v1/amqp/bind", "bindAmqp", "Bind a queue, an exchange or a topic to an exchange")
       .with_query(vhost)
+      .creating()
       .with_body(admin::binding_arguments(binding))
       .returns("AmqpBinding");
   table.add("POST /v1/amqp/unbind", "unbindAmqp", "Delete a binding")

@@ -33,6 +33,7 @@ void add_topic_operations(operation_table& table) {
            "them")
       .returns("TopicDescription");
   table.add("PUT /v1/topics/{topic}", "createTopic", "Create a topic")
+      .creating()
       .with_body(admin::create_topic_arguments(topic))
       .returns("CreateTopicAnswer");
   table
@@ -348,6 +349,7 @@ void add_user_operations(operation_table& table) {
            "Show a user, and the clients that have connected to this node as that user")
       .returns("UserDetails");
   table.add("PUT /v1/users/{user}", "addUser", "Create a user")
+      .creating()
       .with_body(admin::add_user_arguments(user))
       .returns("UserDetails");
   table.add("PATCH /v1/users/{user}", "setUser", "Change a user's grants, credentials or limits")

@@ -52,6 +52,10 @@ operation& operation::with_body(const argument_list& rows) {
   return *this;
 }
 
+operation& operation::creating() {
+  return with_query({{"if_new", value_type::flag, "Refuse if it exists, and leave it as it is"}});
+}
+
 operation& operation::with_headers(const argument_list& rows) {
   append_unbound(headers, rows);
   return *this;

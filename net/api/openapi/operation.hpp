@@ -36,6 +36,8 @@ struct operation {
   operation& confirmed(std::string_view sentence);
   /// The same, and in the body as an alternative.
   operation& confirmed_in_body(std::string_view sentence);
+  /// `if_new` in the query, for an operation that also succeeds with what exists.
+  operation& creating();
   operation& without_login();
 
   /// @param schema a name in the document's components
