@@ -49,15 +49,41 @@ export function enteredIn(event: Event): Entered {
   );
 }
 
+/** Keys and some touch screens do not count clicks, so a second press within this time is part of the first. */
+const doublePressMs = 400;
+let pressed: { button: EventTarget | null; at: number } | undefined;
+
+addEventListener("input", () => (pressed = undefined));
+addEventListener("keydown", ({ key }) => key === "Escape" && (pressed = undefined));
+addEventListener("keydown", (event) => {
+  if (event.repeat && event.key === "Enter" && !(event.target instanceof HTMLTextAreaElement)) event.preventDefault();
+});
+
+/**
+ * The work of the first click may be over before the second, which may then even hit another button. Enter in a field
+ * comes here too, as a click on the form's button.
+ */
+function isRepeat({ currentTarget: button, detail: clicks, timeStamp: at }: MouseEvent): boolean {
+  if (clicks > 1 || (pressed?.button === button && at - pressed.at < doublePressMs)) return true;
+  pressed = { button, at };
+  return false;
+}
+
 /** Work that a person starts: one at a time, and its problem is kept to be shown. */
 export function useWork() {
   const [state, setState] = useState<{ busy?: boolean; problem?: Problem }>({});
+  const running = useRef(false); // the state changes only at the next drawing
+  const show = (next: typeof state) => {
+    running.current = Boolean(next.busy);
+    if (next.problem) pressed = undefined; // whoever has read the problem may try again at once
+    setState(next);
+  };
   const start = (work: () => Promise<unknown>) => {
-    if (state.busy) return;
-    setState({ busy: true });
+    if (running.current) return;
+    show({ busy: true });
     work().then(
-      () => setState({}),
-      (thrown) => setState({ problem: problemOf(thrown) }),
+      () => show({}),
+      (thrown) => show({ problem: problemOf(thrown) }),
     );
   };
   return { ...state, start };
@@ -80,7 +106,7 @@ export function Button({ whyNot, look, onClick, children }: ButtonProps) {
         class={look}
         aria-disabled={Boolean(whyNot)}
         aria-describedby={whyNot ? id : undefined}
-        onClick={whyNot ? (event) => event.preventDefault() : onClick}
+        onClick={(event) => (whyNot || isRepeat(event) ? event.preventDefault() : onClick?.())}
       >
         {children}
       </button>
