@@ -1,25 +1,9 @@
-// Why a button is grey. The node decides; this only repeats actors/rules/access/grants.cpp, to say it beforehand.
+// Why a button is grey. The node decides; this only says it beforehand.
 import { session } from "./api";
+import { covers, type Need, type Place } from "./grants";
 
-export type Need = "publish" | "consume" | "read" | "look" | "manage" | "oversee" | "administer";
-export interface Place {
-  topic?: string;
-  group?: string;
-}
-
-const matches = (pattern: string, name: string) =>
-  new RegExp(`^${pattern.replace(/[^\w*]/g, "\\$&").replace(/\*+/g, ".*")}$`).test(name);
-
-function covers(grant: string, need: Need, { topic = "", group = "" }: Place): boolean {
-  const [verb, topics = "", groups = ""] = grant.split(/[ /]/);
-  const looks = verb === "look" || verb === "manage";
-  if (verb === "administer") return true;
-  if (need === "oversee") return looks && topics === "*";
-  if (looks && topics === "*" && topic.startsWith("waybill.vhost.")) return need === "look";
-  if (!matches(topics, topic) || (topic.startsWith("waybill.") && !topics.startsWith("waybill."))) return false;
-  if (need === "consume") return verb === "consume" && matches(groups, group);
-  return need === "look" ? looks : verb === (need === "read" ? "consume" : need);
-}
+/** The sentence for a grant that the user lacks, which the node may have named. */
+const lacking = (grant?: string) => grant && `${session.value?.user} lacks the grant “${grant}”.`;
 
 /** What the user lacks, as a sentence; none if nothing. */
 export function lacks(need: Need, place: Place = {}): string | undefined {
@@ -33,7 +17,7 @@ export function lacks(need: Need, place: Place = {}): string | undefined {
     oversee: "monitor *",
     administer: "administer",
   };
-  return `${session.value?.user} lacks the grant “${special[need] ?? `${need} ${topic}`}”.`;
+  return lacking(special[need] ?? `${need} ${topic}`);
 }
 
 export const whyReadOnly = () =>
@@ -41,6 +25,9 @@ export const whyReadOnly = () =>
 
 /** Why a change cannot be made here; none if it can. */
 export const whyNot = (need: Need, place?: Place) => whyReadOnly() ?? lacks(need, place);
+
+/** As `whyNot`, for an answer to `check_grants`. */
+export const whyMissing = (grant?: string) => whyReadOnly() ?? lacking(grant);
 
 /** Why keys, headers and bodies are not shown; none if they are. */
 export const whyNoBodies = (topic: string) =>

@@ -5,6 +5,10 @@ import { Card, Screen, Trouble } from "../parts/layout";
 import { Command } from "../parts/text";
 import { bytesOf, toBase64 } from "../text/foreign";
 
+/** A logout loads the page again, so a form that follows a session means that the node has ended it. */
+let hadSession = false;
+session.listen(() => (hadSession ||= session.value?.by === "token"));
+
 export function Login() {
   const work = useWork();
   const submit = (event: Event) => {
@@ -16,7 +20,7 @@ export function Login() {
   return (
     <main class="alone">
       <Screen title="Log in">
-        <Card title="This Waybill node requires a login">
+        <Card title={hadSession ? "Your session has ended" : "This Waybill node requires a login"}>
           <form class="stack" onSubmit={submit}>
             <Field label="User (not needed with a token)" name="user" autocomplete="username" autofocus />
             <Field label="Password or token" name="secret" type="password" autocomplete="current-password" required />

@@ -1,8 +1,9 @@
 // What the AMQP screens share: the choice of a screen and a virtual host, their list, and fields for arguments.
 import type { ComponentChildren } from "preact";
 import { change, linkTo, useQuery, type ScreenName } from "../data/address";
-import { at, Refusal } from "../data/api";
+import { at, Refusal, session, type Schema } from "../data/api";
 import { useAsked, type Known } from "../data/live";
+import { whyMissing } from "../data/rights";
 import { counted } from "../text/units";
 import { NoMatch } from "./figures";
 import { Filter } from "./forms";
@@ -19,12 +20,17 @@ const screens = {
   vhosts: "Virtual hosts",
 } satisfies Partial<Record<ScreenName, string>>;
 
+type VhostChange = Extract<keyof Schema["AmqpVhost"], `missing_${string}`>;
+
 /** The virtual host in the address; without one, the first that the user has a grant in. */
 export function useVhost() {
-  const { data, problem } = useAsked(at("/v1/amqp/vhosts", {}));
+  const { data, problem } = useAsked(at("/v1/amqp/vhosts", { check_grants: true }), { round: session.value });
   const all = data?.items ?? [];
   const vhost = useQuery().vhost ?? (data || problem ? (all[0]?.vhost ?? "/") : undefined);
-  return { vhost, all: all.map((each) => each.vhost) };
+  const row = all.find((each) => each.vhost === vhost);
+  const whyNot = (change: VhostChange) =>
+    row ? whyMissing(row[change]) : "The virtual host is not among those that you have a grant in.";
+  return { vhost, all: all.map((each) => each.vhost), whyNot };
 }
 export type Vhost = ReturnType<typeof useVhost>;
 

@@ -3,8 +3,8 @@ import { useState } from "preact/hooks";
 import { linkTo } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
-import { whyReadOnly } from "../data/rights";
-import { AmqpScreen, CheckField, Optional, TableField, tableIn, tableText, useVhost } from "../parts/amqp";
+import { whyMissing } from "../data/rights";
+import { AmqpScreen, CheckField, Optional, TableField, tableIn, tableText, useVhost, type Vhost } from "../parts/amqp";
 import { Dead, Rate } from "../parts/figures";
 import { Action, Field, SelectField, type Entered } from "../parts/forms";
 import type { Column } from "../parts/table";
@@ -12,9 +12,13 @@ import { Count, Foreign, None } from "../parts/text";
 import { DeleteQueue, Unbind } from "./queue";
 
 type Queue = Schema["AmqpQueue"];
-type Exchange = Schema["AmqpExchange"];
+type Exchange = Schema["AmqpExchangeRow"];
 type Binding = Schema["AmqpBinding"];
 type Changed = (answer: unknown) => void;
+interface NewProps {
+  host: Vhost;
+  changed: Changed;
+}
 
 const exchangeTypes = ["direct", "fanout", "topic", "headers", "x-consistent-hash", "x-delayed-message"] as const;
 const againMs = () => 5000;
@@ -24,13 +28,13 @@ const BindingCount = ({ row: { name, vhost, bindings } }: { row: Queue | Exchang
 
 const Durability = () => <CheckField name="transient" label="Not durable, to match clients that declare it so" />;
 
-function NewQueue({ vhost, changed }: { vhost?: string; changed: Changed }) {
+function NewQueue({ host: { vhost, whyNot }, changed }: NewProps) {
   const declare = async ({ queue = "", transient, auto, table }: Entered) => {
     const body = { transient: !!transient, auto_delete: !!auto, arguments: tableIn(table) };
-    changed(await send("put", "/v1/amqp/queues/{queue}", { queue, vhost }, body));
+    changed(await send("put", "/v1/amqp/queues/{queue}", { queue, vhost, if_new: true }, body));
   };
   return (
-    <Action label="New queue" title="New queue" verb="Create" whyNot={whyReadOnly()} run={declare}>
+    <Action label="New queue" title="New queue" verb="Create" whyNot={whyNot("missing_to_declare")} run={declare}>
       <Field label="Name" name="queue" required />
       <TableField label="Arguments" example='{"x-max-length": 100000}' />
       <Durability />
@@ -73,20 +77,20 @@ export function Queues() {
     { title: "Policy", cell: (row) => <Optional text={row.policy} /> },
     { title: "Action", look: "number", cell: (row) => <DeleteQueue row={row} changed={changed} /> },
   ];
-  const action = <NewQueue vhost={host.vhost} changed={changed} />;
+  const action = <NewQueue host={host} changed={changed} />;
   return (
     <AmqpScreen screen="queues" noun="queue" namesOf={(row) => [row.name]} {...{ host, known, columns, action }} />
   );
 }
 
-function NewExchange({ vhost, changed }: { vhost?: string; changed: Changed }) {
+function NewExchange({ host: { vhost, whyNot }, changed }: NewProps) {
   const declare = async ({ exchange = "", type, transient, auto, internal, table }: Entered) => {
     const flags = { transient: !!transient, auto_delete: !!auto, internal: !!internal };
     const body = { type: exchangeTypes.find((each) => each === type), arguments: tableIn(table), ...flags };
-    changed(await send("put", "/v1/amqp/exchanges/{exchange}", { exchange, vhost }, body));
+    changed(await send("put", "/v1/amqp/exchanges/{exchange}", { exchange, vhost, if_new: true }, body));
   };
   return (
-    <Action label="New exchange" title="New exchange" verb="Create" whyNot={whyReadOnly()} run={declare}>
+    <Action label="New exchange" title="New exchange" verb="Create" whyNot={whyNot("missing_to_declare")} run={declare}>
       <Field label="Name" name="exchange" required />
       <SelectField label="Type" name="type" of={[...exchangeTypes]} />
       <TableField label="Arguments" example='{"alternate-exchange": "unrouted"}' />
@@ -97,7 +101,7 @@ function NewExchange({ vhost, changed }: { vhost?: string; changed: Changed }) {
   );
 }
 
-const DeleteExchange = ({ row: { name, vhost }, changed }: { row: Exchange; changed: Changed }) =>
+const DeleteExchange = ({ row: { name, vhost, missing_to_delete }, changed }: { row: Exchange; changed: Changed }) =>
   /^(amq\.|waybill\.|$)/.test(name) ? (
     <None>built in</None>
   ) : (
@@ -106,7 +110,7 @@ const DeleteExchange = ({ row: { name, vhost }, changed }: { row: Exchange; chan
       title="Delete the exchange"
       verb="Delete the exchange"
       confirm={name}
-      whyNot={whyReadOnly()}
+      whyNot={whyMissing(missing_to_delete)}
       run={({ confirm }) =>
         send("delete", "/v1/amqp/exchanges/{exchange}", { exchange: name, vhost, confirm }).then(changed)
       }
@@ -118,7 +122,10 @@ const DeleteExchange = ({ row: { name, vhost }, changed }: { row: Exchange; chan
 export function Exchanges() {
   const [round, changed] = useState<unknown>();
   const host = useVhost();
-  const known = useAsked(host.vhost && at("/v1/amqp/exchanges", { vhost: host.vhost }), { round, againMs });
+  const known = useAsked(host.vhost && at("/v1/amqp/exchanges", { vhost: host.vhost, check_grants: true }), {
+    round,
+    againMs,
+  });
   const columns: Column<Exchange>[] = [
     { title: "Exchange", cell: (row) => (row.name ? <Foreign text={row.name} /> : <None>(default)</None>) },
     { title: "Type", cell: (row) => <Foreign text={row.type} /> },
@@ -131,21 +138,21 @@ export function Exchanges() {
       screen="exchanges"
       noun="exchange"
       namesOf={(row) => [row.name]}
-      action={<NewExchange vhost={host.vhost} changed={changed} />}
+      action={<NewExchange host={host} changed={changed} />}
       note="Unroutable counts the messages that this node has dropped since it started, because no binding matched."
       {...{ host, known, columns }}
     />
   );
 }
 
-function NewBinding({ vhost, changed }: { vhost?: string; changed: Changed }) {
+function NewBinding({ host: { vhost, whyNot }, changed }: NewProps) {
   const bind = async ({ source = "", destination = "", type, routing_key, table }: Entered) => {
     const destination_type = type as Binding["destination_type"];
     const body = { source, destination, destination_type, routing_key, arguments: tableIn(table) };
-    changed(await send("post", "/v1/amqp/bind", { vhost }, body));
+    changed(await send("post", "/v1/amqp/bind", { vhost, if_new: true }, body));
   };
   return (
-    <Action label="New binding" title="New binding" verb="Bind" whyNot={whyReadOnly()} run={bind}>
+    <Action label="New binding" title="New binding" verb="Bind" whyNot={whyNot("missing_to_bind")} run={bind}>
       <Field label="From the exchange" name="source" required />
       <SelectField label="To a" name="type" of={["queue", "exchange", "topic"]} />
       <Field label="Destination" name="destination" required />
@@ -158,7 +165,7 @@ function NewBinding({ vhost, changed }: { vhost?: string; changed: Changed }) {
 export function Bindings() {
   const [round, changed] = useState<unknown>();
   const host = useVhost();
-  const known = useAsked(host.vhost && at("/v1/amqp/bindings", { vhost: host.vhost }), { round });
+  const known = useAsked(host.vhost && at("/v1/amqp/bindings", { vhost: host.vhost, check_grants: true }), { round });
   const columns: Column<Binding>[] = [
     { title: "Source", cell: (row) => <Foreign text={row.source} /> },
     { title: "Routing key", cell: (row) => <Optional text={row.routing_key} /> },
@@ -172,7 +179,7 @@ export function Bindings() {
       screen="bindings"
       noun="binding"
       namesOf={(row) => [row.source, row.destination, row.routing_key, row.destination_type, tableText(row.arguments)]}
-      action={<NewBinding vhost={host.vhost} changed={changed} />}
+      action={<NewBinding host={host} changed={changed} />}
       note="The default exchange reaches every queue by its name, without a binding."
       {...{ host, known, columns }}
     />

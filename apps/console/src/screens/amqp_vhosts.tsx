@@ -3,8 +3,8 @@ import { useState } from "preact/hooks";
 import { linkTo } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
-import { whyNot, whyReadOnly } from "../data/rights";
-import { AmqpScreen, Optional, TableField, tableIn, tableText, useVhost } from "../parts/amqp";
+import { whyNot } from "../data/rights";
+import { AmqpScreen, Optional, TableField, tableIn, tableText, useVhost, type Vhost } from "../parts/amqp";
 import { Action, Field, SelectField, type Entered } from "../parts/forms";
 import type { Column } from "../parts/table";
 import { Count, Foreign, None } from "../parts/text";
@@ -23,17 +23,18 @@ const Confirmation = () => (
 );
 
 /** Without `row`, a new one. */
-function SetPolicy({ vhost, row, changed }: { vhost?: string; row?: Policy; changed: Changed }) {
+function SetPolicy({ host, row, changed }: { host: Vhost; row?: Policy; changed: Changed }) {
   const set = async ({ policy = "", pattern = "", target, priority, table, confirm }: Entered) => {
     const body = { pattern, apply_to: targets.find((each) => each === target), priority, definition: tableIn(table) };
-    changed(await send("put", "/v1/amqp/policies/{policy}", { policy, vhost, confirm }, body));
+    const given = { policy, vhost: row?.vhost ?? host.vhost, confirm, if_new: !row };
+    changed(await send("put", "/v1/amqp/policies/{policy}", given, body));
   };
   return (
     <Action
       label={row ? "Change" : "New policy"}
       title={row ? "Change the policy" : "New policy"}
       verb="Save"
-      whyNot={whyReadOnly()}
+      whyNot={host.whyNot("missing_for_policies")}
       run={set}
     >
       <p>It also applies to existing queues and exchanges.</p>
@@ -58,13 +59,13 @@ export function Policies() {
   const known = useAsked(vhost && at("/v1/amqp/policies", { vhost }), { round });
   const actions = (row: Policy) => (
     <span class="row end">
-      <SetPolicy vhost={row.vhost} row={row} changed={changed} />
+      <SetPolicy host={host} row={row} changed={changed} />
       <Action
         label="Delete"
         look="emptying"
         title="Delete the policy"
         verb="Delete the policy"
-        whyNot={whyReadOnly()}
+        whyNot={host.whyNot("missing_for_policies")}
         run={({ confirm }) =>
           send("delete", "/v1/amqp/policies/{policy}", { policy: row.policy, vhost: row.vhost, confirm }).then(changed)
         }
@@ -90,7 +91,7 @@ export function Policies() {
       screen="policies"
       noun="policy"
       namesOf={(row) => [row.policy]}
-      action={<SetPolicy vhost={vhost} changed={changed} />}
+      action={<SetPolicy host={host} changed={changed} />}
       note="Of the policies that match a queue or an exchange, only the one with the highest priority applies."
       {...{ host, known, columns }}
     />
@@ -124,7 +125,8 @@ export function Vhosts() {
     { title: "Pattern in grants", cell: (row) => <code>{row.topic_prefix}*</code> },
     { title: "Action", look: "number", cell: (row) => (row.vhost === "/" ? <None>built in</None> : remove(row)) },
   ];
-  const create = ({ vhost = "" }: Entered) => send("put", "/v1/amqp/vhosts/{vhost}", { vhost }).then(changed);
+  const create = ({ vhost = "" }: Entered) =>
+    send("put", "/v1/amqp/vhosts/{vhost}", { vhost, if_new: true }).then(changed);
   const action = (
     <Action label="New virtual host" title="New virtual host" verb="Create" whyNot={denied} run={create}>
       <Field label="Name" name="vhost" required />

@@ -1,7 +1,7 @@
 // Users, with their grants, tokens and limits. An administrator can change them; anybody else sees only itself.
 import { useState } from "preact/hooks";
 import { go, linkTo, useQuery, type Names } from "../data/address";
-import { at, send, type Schema } from "../data/api";
+import { at, send, session, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
 import { NoMatch } from "../parts/figures";
@@ -97,7 +97,14 @@ export function Users() {
   const known = useAsked(at("/v1/users", {}), { round: added });
   const { match = "" } = useQuery();
   const add = async ({ user = "", grants, password, token }: Entered) =>
-    setAdded(await send("put", "/v1/users/{user}", { user }, { grant: linesOf(grants), password, token: !!token }));
+    setAdded(
+      await send(
+        "put",
+        "/v1/users/{user}",
+        { user, if_new: true },
+        { grant: linesOf(grants), password, token: !!token },
+      ),
+    );
   const action = (
     <Action label="New user" title="New user" verb="Create" whyNot={whyNot("administer")} run={add}>
       {known.data?.items.length === 0 && <p>Once a user exists, clients on other machines must log in.</p>}
@@ -164,6 +171,10 @@ function Access({ row, changed }: Props) {
       </Action>
       <Action label="Set password" title={`Password of ${user}`} verb="Save" whyNot={denied} run={setPassword}>
         <PasswordField label="New password (at least 15 characters); empty removes it" />
+        <p>
+          {user === session.value?.user ? "Your" : "The user’s"} logins with the old password end, in the console and
+          from <code>waybill login</code>. Other tokens stay valid.
+        </p>
         <label>
           <input type="checkbox" name="end" /> Close the user’s connections
         </label>
@@ -197,7 +208,7 @@ function Tokens({ row: { user, tokens }, changed }: Props) {
       whyNot={denied}
       run={() => send("delete", "/v1/users/{user}/tokens/{token}", { user, token: id }).then(changed)}
     >
-      <p>Connections that logged in with it are closed.</p>
+      <p>Connections and console sessions that logged in with it are closed.</p>
     </Action>
   );
   const columns: Column<Token>[] = [
