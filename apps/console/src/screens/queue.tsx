@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { go, linkTo, useQuery } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useAsked, useLive } from "../data/live";
-import { whyNot, whyReadOnly } from "../data/rights";
+import { whyMissing, whyNot } from "../data/rights";
 import { Optional, tableText } from "../parts/amqp";
 import { AsOf, Dead, EmptyIn, Missing, Rate, Waited } from "../parts/figures";
 import { Action } from "../parts/forms";
@@ -55,7 +55,7 @@ export function Unbind({ row, changed }: { row: Binding; changed: Changed }) {
       look="emptying"
       title="Delete the binding"
       verb="Unbind"
-      whyNot={whyReadOnly()}
+      whyNot={whyMissing(row.missing_to_delete)}
       run={() => send("post", "/v1/amqp/unbind", { vhost }, body).then(changed)}
     >
       <p>
@@ -240,7 +240,10 @@ function Whole({ queue, changed }: { queue: Details; changed: Changed }) {
 export function Queue() {
   const { name, vhost = "/" } = useQuery();
   const [round, changed] = useState<unknown>();
-  const known = useAsked(name && at("/v1/amqp/queues/{queue}", { queue: name, vhost }), { round, againMs: () => 5000 });
+  const known = useAsked(name && at("/v1/amqp/queues/{queue}", { queue: name, vhost, check_grants: true }), {
+    round,
+    againMs: () => 5000,
+  });
   const topic = known.data && !known.data.exclusive && known.data.topic;
   return (
     <Screen

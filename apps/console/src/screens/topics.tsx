@@ -49,7 +49,7 @@ async function create({ topic = "", partitions, replicas, ...rest }: Entered) {
   await send(
     "put",
     "/v1/topics/{topic}",
-    { topic },
+    { topic, if_new: true },
     { partitions: numberIn(partitions), replicas: numberIn(replicas), ...rest },
   );
   go(linkTo("topic", { topic }));
