@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { linkTo } from "../data/address";
 import { at, send, type Schema } from "../data/api";
 import { useLive } from "../data/live";
-import { whyNot } from "../data/rights";
+import { lacks } from "../data/rights";
 import { EdgeCards, MissingAtGateways } from "../parts/edges";
 import { AsOf, BooksVerdicts, isStale, NoTopics, Said } from "../parts/figures";
 import { Button, useWork } from "../parts/forms";
@@ -209,7 +209,7 @@ export function Books() {
   const overview = useLive(at("/v1/overview", {}));
   const audit = (
     <Button
-      whyNot={whyNot("oversee")}
+      whyNot={lacks("oversee")}
       onClick={() => work.start(() => send("post", "/v1/audits", { deep: true }).then(showJob))}
     >
       Audit now

@@ -5,6 +5,7 @@ import { at, problemOf, read, type Answered, type Link, type Problem, type Schem
 import { useCell } from "../data/cell";
 import { zone } from "../data/choices";
 import { useAsked, type Known } from "../data/live";
+import { lacks } from "../data/rights";
 import { Bytes, bytesIn } from "../parts/bytes";
 import { Said, useTopicCrumbs, transactionWords } from "../parts/figures";
 import { Button, enteredIn, Field, numberIn } from "../parts/forms";
@@ -208,9 +209,10 @@ export function Messages({ topic }: Names) {
     filter,
   };
   const known = useAsked(at("/v1/topics/{topic}/messages", { ...wish, ...pageOfMessages, after }));
+  const mayRead = !lacks("read", { topic });
   const actions = (
     <>
-      <Save link={at("/v1/topics/{topic}/messages", { ...wish, format: "csv" })} name={`${topic}.csv`} />
+      {mayRead && <Save link={at("/v1/topics/{topic}/messages", { ...wish, format: "csv" })} name={`${topic}.csv`} />}
       <a class="button" href={linkTo("publish", { topic })}>
         Publish
       </a>
@@ -219,7 +221,7 @@ export function Messages({ topic }: Names) {
   return (
     <Screen title="Messages" within={useTopicCrumbs(topic)} actions={actions}>
       <div class="card">
-        <Filters />
+        {mayRead && <Filters />}
         {filter && <WrongColumn filter={filter} problem={known.problem} />}
         <When known={known}>
           {(page) => <Found topic={topic} page={page} filtered={Boolean(key ?? text ?? header ?? json ?? filter)} />}
