@@ -51,8 +51,10 @@ export async function request(link: string, how: RequestInit = {}): Promise<Resp
   const response = await fetch(link, how).catch(() => Promise.reject(new Refusal(unanswered)));
   if (response.ok) return response;
   if (response.status === 401) session.set(null);
-  const { status, statusText: detail } = response;
-  throw new Refusal((await response.json().catch(() => ({ status, code: "internal", detail }))) as Problem);
+  const { status } = response;
+  // The node sends problems as JSON. Anything else is from a proxy, which says 502 to 504 for a node that is gone.
+  const other = status > 501 ? unanswered : { status, code: "internal", detail: `the answer has the status ${status}` };
+  throw new Refusal((await response.json().catch(() => other)) as Problem);
 }
 
 export async function read<T>(link: Link<T>, how?: RequestInit): Promise<T> {

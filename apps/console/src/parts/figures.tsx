@@ -260,8 +260,11 @@ export function SubjectLink({ alarm }: { alarm: Schema["AlarmRow"] }) {
 export const alarmText = ({ detail, queue, vhost }: Schema["AlarmRow"]) =>
   queue === undefined ? detail : `Queue ${nameOf({ topic: "", queue, vhost })}: ${detail}`;
 
-/** The origin of a node's console; none if it has none, or its address is no plain HOST:PORT. */
+const isLoopback = (host: string | null) => /^(localhost|127(\.\d+){3}|\[::1\])(:|$)/.test(host ?? "");
+
+/** The origin of a node's console; none if it has none, or its address is no plain HOST:PORT or out of reach. */
 export function consoleOf({ http_address }: Schema["NodeRow"]): string | undefined {
+  if (isLoopback(http_address) && !isLoopback(location.host)) return undefined; // as behind a proxy
   return /^([\w.-]+|\[[\da-f:.]+\]):\d+$/i.test(http_address ?? "")
     ? `${location.protocol}//${http_address}`
     : undefined;
