@@ -77,6 +77,12 @@ export class Depot {
     this.process?.kill(name);
   }
 
+  /** Ends a node that is alone. `alone` starts it again, with its data. */
+  async stop(): Promise<void> {
+    assert.ok(this.process?.kill());
+    if (this.process) await once(this.process, "exit");
+  }
+
   private async ready(): Promise<this> {
     for (const origin of this.consoles.values())
       await until(`${origin} is ready`, async () => (await fetch(`${origin}/health/ready`)).ok);
@@ -97,14 +103,14 @@ export class Depot {
     return this.ready();
   }
 
-  async cluster(...flags: string[]): Promise<this> {
+  async cluster(...settings: string[]): Promise<this> {
     const up = this.start("waybill", [
       "cluster",
       "up",
       "--json",
       "--waybilld",
       path.join(this.programs, "waybilld/waybilld"),
-      ...flags,
+      ...settings.flatMap((each) => ["--set", each]),
     ]);
     assert.ok(up.stdout);
     const lines = readline.createInterface(up.stdout);

@@ -7,14 +7,14 @@ import { Depot, listening } from "./depot";
 import { axeFindsNothing, picture } from "./failure";
 import type { Tests } from "./scene";
 
-async function logIn(page: Page, user: string, secret: string): Promise<void> {
+export async function logIn(page: Page, user: string, secret: string): Promise<void> {
   await page.getByLabel("User").fill(user);
   await page.getByLabel("Password or token").fill(secret);
   await press(page, "Log in");
 }
 
 /** Behind a proxy, being on the node's machine counts for nothing. */
-const proxied = { extraHTTPHeaders: { "X-Forwarded-For": "127.0.0.1" } };
+export const proxied = { extraHTTPHeaders: { "X-Forwarded-For": "127.0.0.1" } };
 
 export const doors: Tests = {
   async "a page of another origin gets nothing"({ browser, depot }) {

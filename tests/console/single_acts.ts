@@ -1,0 +1,114 @@
+// A button does one thing, once: it does not act twice, and "New" replaces nothing.
+import assert from "node:assert/strict";
+import { card, desk, open, press, row, sees } from "./browser";
+import { Depot } from "./depot";
+import { axeFindsNothing, fitsPhone, picture } from "./failure";
+import type { Scene, Tests } from "./scene";
+
+/** As `inspect`, which cannot reach the choice of a theme behind a dialog. The dialog stays open. */
+export async function inspectDialog(scene: Scene, name: string, button: string, fill: () => Promise<void>) {
+  const { page } = scene;
+  await page.getByLabel("Theme").selectOption("system");
+  await press(page, button);
+  await fill();
+  await picture(scene, name);
+  await axeFindsNothing(page);
+  await page.emulateMedia({ colorScheme: "dark" });
+  await fitsPhone(page);
+  await picture(scene, `${name}-phone-dark`);
+  await axeFindsNothing(page);
+  await page.emulateMedia({ colorScheme: "light" });
+  await page.setViewportSize(desk);
+}
+
+export const singleActs: Tests = {
+  async "no New takes a name that exists"(scene) {
+    const { page, programs } = scene;
+    const node = await new Depot(programs).alone();
+    await node.bash(`
+      waybill topic create orders --partitions 3
+      waybill user add shop
+      waybill user token shop --name ci
+      waybill user add idle
+      waybill amqp declare queue pq
+      waybill amqp declare exchange events
+      waybill amqp bind events pq
+      waybill amqp policy set cap '^pq' '{"max-length": 50}' --yes`);
+    await node.api("/amqp/vhosts/shop", undefined, "PUT");
+    const before = await node.bash("waybill definitions export");
+    const dialog = page.getByRole("dialog");
+    const policy = { Name: "cap", Pattern: "^other", Definition: '{"max-length": 1}', Confirmation: "cap" };
+    const cases: [string, string, Record<string, string>][] = [
+      ["topics", "topic", { Name: "orders" }],
+      ["users", "user", { Name: "idle" }],
+      ["users/shop", "token", { Name: "ci" }],
+      ["vhosts", "virtual host", { Name: "shop" }],
+      ["queues", "queue", { Name: "pq" }],
+      ["exchanges", "exchange", { Name: "events" }],
+      ["bindings", "binding", { "From the exchange": "events", Destination: "pq" }],
+      ["policies", "policy", policy],
+    ];
+    for (const [screen, kind, fields] of cases) {
+      const refused = async () => {
+        for (const [label, text] of Object.entries(fields)) await dialog.getByLabel(label).fill(text);
+        await page.keyboard.press("Enter");
+        await sees(dialog.getByRole("alert"), /already (exists|has a token)/);
+      };
+      await open(page, `${node.origin}/${screen}`);
+      if (kind === "policy") await inspectDialog(scene, "new-policy", "New policy …", refused);
+      else await press(page, `New ${kind} …`).then(refused);
+    }
+    assert.equal(await node.bash("waybill definitions export"), before);
+
+    await press(dialog, "Cancel");
+    await press(row(page, "cap"), "Change …");
+    await dialog.getByLabel("Priority").fill("7");
+    await press(dialog, "Save");
+    await sees(row(page, "cap"), "^pq all 7");
+  },
+
+  async "a double click, a double Enter and a held Enter each publish one message"({ page, programs }) {
+    const node = await new Depot(programs).alone();
+    await node.bash("waybill topic create orders --keep 1h");
+    await open(page, `${node.origin}/topics/orders/publish`);
+    const button = page.getByRole("button", { name: "Publish", exact: true });
+    const confirmed = (offset: number) => sees(card(page, "Receipt"), `orders/0/${offset}@`);
+
+    // The second half of each comes only after the first has its receipt.
+    await page.getByLabel("Body").fill("clicked");
+    await button.click();
+    await confirmed(0);
+    await button.hover();
+    await page.mouse.down({ clickCount: 2 });
+    await page.mouse.up({ clickCount: 2 });
+
+    await page.getByLabel("Body").fill("held");
+    await page.getByLabel("Key").focus();
+    await page.keyboard.down("Enter");
+    await confirmed(1);
+    await page.getByLabel("Key").fill("held"); // so that only the repetition of the key is left to tell
+    await page.keyboard.down("Enter");
+    await page.keyboard.up("Enter");
+
+    // Presses that nobody counts, 65 ms apart by their own time, however slow this machine is.
+    await page.getByLabel("Body").fill("pressed");
+    const second = await button.evaluateHandle((element: HTMLElement) => {
+      const at = (timeStamp: number) =>
+        Object.defineProperty(new MouseEvent("click", { bubbles: true, cancelable: true }), "timeStamp", {
+          value: timeStamp,
+        });
+      element.dispatchEvent(at(performance.now()));
+      return at(performance.now() + 65);
+    });
+    await confirmed(2);
+    await button.evaluate((element, click) => element.dispatchEvent(click), second);
+
+    await page.getByLabel("Body").fill("last");
+    await button.click();
+    await confirmed(3);
+    assert.equal(
+      await node.bash("waybill browse orders --from earliest --format raw"),
+      "clicked\nheld\npressed\nlast\n",
+    );
+  },
+};
