@@ -34,7 +34,7 @@ export function Transactions({ topic }: Names) {
     <Screen
       title="Undecided transactions"
       within={useTopicCrumbs(topic)}
-      actions={<Save link={link({ format: "csv" })} name={`${topic}-transactions.csv`} />}
+      actions={known.data && <Save link={link({ format: "csv" })} name={`${topic}-transactions.csv`} />}
     >
       <div class="card">
         <div class="row fields">
