@@ -110,12 +110,15 @@ export const rights: Tests = {
     const node = await new Depot(scene.programs).alone();
     const links = await fill(node);
     const [watcher, root] = [await tokenOf(node, "watcher", "monitor *"), await tokenOf(node, "root", "administer")];
-    const walk = async (token: string) => {
+    const walk = async (token: string, origin = node.origin, screens = links) => {
       const page = await pageWith(scene, token);
-      assert.deepEqual(await wronglyEnabled(page, node.origin, links), []);
+      assert.deepEqual(await wronglyEnabled(page, origin, screens), []);
       await page.close();
     };
     await walk(watcher);
+    const { depot } = scene; // only a cluster can be rebalanced, and its nodes drained
+    await walk(await tokenOf(depot, "watcher", "monitor *"), depot.origin, ["/nodes", "/nodes/2"]);
+    await depot.bash("waybill user remove watcher --yes");
 
     const page = await pageWith(scene, watcher);
     await open(page, `${node.origin}/bindings`);
