@@ -17,9 +17,14 @@ struct log_extent {
 
   /// May read a page of a table of contents. Any thread.
   [[nodiscard]] static log_extent read(const store& data, partition_id partition) {
+    auto found = read_counts(data, partition);
+    if (const auto first = data.first_message(partition, message_offset{}); first && *first)
+      found.first = std::min(found.first.value_or(**first), **first);
+    return found;
+  }
+  /// Reads no disk, so `first` is not valid. Any thread.
+  [[nodiscard]] static log_extent read_counts(const store& data, partition_id partition) {
     log_extent found;
-    if (const auto first = data.first_message(partition, message_offset{}))
-      found.first = *first;
     const auto dropped = data.dropped(partition);
     if (!dropped)
       return found;
