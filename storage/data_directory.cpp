@@ -54,8 +54,8 @@ result<std::unique_ptr<data_directory>> data_directory::open(const level_context
 
 /// A directory whose set-up was cut off by a power failure has some of our files and no FORMAT.
 result<void> data_directory::look_for_strangers() const {
-  constexpr std::array<std::string_view, 7> ours{
-      "journal", "state", "LOCK", "HOLDER", "FORMAT.new", "lost+found", restore_marker};
+  constexpr std::array<std::string_view, 8> ours{
+      "journal", "state", "LOCK", "HOLDER", "RUNNING", "FORMAT.new", "lost+found", restore_marker};
   if (levels_.env()->FileExists(path_ + "/FORMAT"))
     return {};
   std::vector<std::string> names;

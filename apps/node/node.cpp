@@ -12,6 +12,7 @@
 #include "apps/node/http_front.hpp"
 #include "apps/node/initial_definitions.hpp"
 #include "apps/node/preflight.hpp"
+#include "apps/node/run_marker.hpp"
 #include "apps/node/security.hpp"
 #include "config/advertised.hpp"
 #include "config/memory_plan.hpp"
@@ -133,6 +134,7 @@ struct node::impl {
   std::unique_ptr<http_front> front; ///< null: nothing is served over HTTP
   std::optional<initial_definitions> definitions;
   std::unique_ptr<frontend::server> server;
+  std::optional<run_marker> running; ///< none: the start has not succeeded
 
   std::mutex guard;
   bool stopped = false;
@@ -218,6 +220,7 @@ struct node::impl {
     closed->serve(*system);
     if (const auto listening = listen(); !listening)
       return listening;
+    running.emplace(settings.node.data_dir, settings.node.id, alarms_to_desk(*system));
     definitions->start(*server, metadata_client{*system},
                        {std::bind_front(options.log, log_level::info),
                         std::bind_front(options.log, log_level::warning)});
@@ -429,6 +432,8 @@ struct node::impl {
     end_log();
     system.reset();
     closed.reset();
+    if (running && !failed)
+      running->remove();
     context.reset();
   }
 };

@@ -81,6 +81,20 @@ def who_follows_a_node_that_starts_again(cli, node):
     say("alarms --follow: a node that is started again is found again")
 
 
+def an_unclean_restart_is_told(cli, node):
+    def told():
+        return [each for each in map(json.loads, cli.try_call("alarms", "--json")[1].splitlines())
+                if each["alarm"] == "unclean-restart"]
+    must("a clean restart is no alarm", not told(), told())
+    node.kill_if_alive()
+    node.start()
+    must("a kill is a notice", until("it is told", told)[0]["level"] == "notice", told())
+    node.stop()
+    node.start()
+    must("a clean restart ends it", not told(), told())
+    say("alarms: an unclean restart")
+
+
 def alarms_of_all_nodes(binaries):
     """Each node has its own; one that is away is named, and holds up nothing."""
     with a_cluster(binaries, 3, "--delivery.dead-letters-alarm=1") as cluster:
@@ -138,6 +152,7 @@ def main():
             what_stands(cli)
             who_follows(cli)
             who_follows_a_node_that_starts_again(cli, node)
+            an_unclean_restart_is_told(cli, node)
             nobody_is_there(cli)
             node.stop()
         finally:

@@ -34,7 +34,7 @@ FOR_EVER = "10000d"  # the longest that the command takes: a sample's trash must
 KAFKA_GROUP = "night shift"
 USER, PASSWORD = "shop", "opens-only-the-samples"  # a sample without users takes any login
 # They name the machine or the process, or a start writes them again.
-LEFT_OUT = shutil.ignore_patterns("LOCK", "HOLDER", "LOG", "LOG.old", "spare")
+LEFT_OUT = shutil.ignore_patterns("LOCK", "HOLDER", "RUNNING", "LOG", "LOG.old", "spare")
 
 
 @dataclasses.dataclass(frozen=True)

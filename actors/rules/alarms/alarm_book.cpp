@@ -35,6 +35,8 @@ std::vector<alarm_report> alarm_book::take(alarm_report report, const moment& no
   std::vector<alarm_report> told;
   const bool is_restart = report.raised && report.name.ends_with("-restarted");
   const auto subject = report.subject;
+  if (report.raised && report.name == unclean_restart_alarm)
+    unclean_.emplace(subject, now.steady + unclean_restart_stays);
   put(std::move(report), now, told);
   if (!is_restart || told.empty())
     return told;
@@ -58,14 +60,23 @@ result<std::vector<alarm_report>> alarm_book::hear(const told_alarms& what, cons
 }
 
 std::optional<milliseconds> alarm_book::next_tick() const {
-  const auto own = restarts_.next(), others = of_clients_.next();
-  return own && others ? std::min(own, others) : own ? own : others;
+  auto first = unclean_ ? std::optional{unclean_->second} : std::nullopt;
+  for (const auto each : {restarts_.next(), of_clients_.next()})
+    if (each && (!first || *each < *first))
+      first = each;
+  return first;
 }
 
 std::vector<alarm_report> alarm_book::tick(const moment& now) {
   std::vector<alarm_report> told;
   for (auto& each : of_clients_.over(now.steady))
     put(std::move(each), now, told);
+  if (unclean_ && unclean_->second <= now.steady) {
+    const auto subject = std::exchange(unclean_, std::nullopt)->first;
+    put({std::string{unclean_restart_alarm}, subject, alarm_level::notice,
+         subject + " has been running for an hour", false},
+        now, told);
+  }
   for (const auto& subject : restarts_.over(now.steady))
     put({"restarts-often", subject, alarm_level::warning,
          subject_text(subject) + " has not been restarted for supervision.restarts-within", false},

@@ -18,6 +18,9 @@ namespace waybill {
 
 inline constexpr std::size_t alarm_news_max = 1'000;    ///< remembered for clients that follow
 inline constexpr std::size_t alarms_listed_max = 2'000; ///< in one answer
+/// Nothing ends the cause of this alarm, so the book clears it after a while.
+inline constexpr std::string_view unclean_restart_alarm = "unclean-restart";
+inline constexpr std::chrono::hours unclean_restart_stays{1};
 
 class alarm_book {
 public:
@@ -43,6 +46,8 @@ private:
   restart_watch restarts_;
   told_alarm_list of_clients_;
   std::map<std::pair<std::string, std::string>, alarm_report> raised_; ///< by name and subject
+  /// The subject of `unclean_restart_alarm`, and when that clears.
+  std::optional<std::pair<std::string, milliseconds>> unclean_;
   std::deque<alarm_report> changes_;
   std::uint64_t last_ = 0;
 };

@@ -41,6 +41,13 @@ constexpr std::array kinds{
         "slow disk. Otherwise raise memory.bytes-max."},
     alarm_kind{"storage-failed", "A write or sync has failed, and the node is stopping.",
                "Check the disk (`dmesg`, `df`), and start the node again."},
+    alarm_kind{
+        "unclean-restart",
+        "The node has started after a kill, a crash, a failure or a loss of power. The alarm "
+        "clears after an hour.",
+        "Find the cause in the node's log (`journalctl -u waybilld`) and in the kernel's "
+        "(`journalctl -k`), which names a kill for lack of memory. The node recovers by "
+        "itself; `waybill audit` checks its messages."},
     alarm_kind{"actor-restarted", "A component of the node failed and was restarted.",
                "Read the reason in the node's log (`journalctl -u waybilld`). A single restart "
                "needs no action.",

@@ -153,7 +153,8 @@ void target::take_directory(writer who) {
     throw client_error{{ec::bad_argument, name + " holds a restore that has not finished: finish "
                                                  "it, or give the standby an empty directory."}};
   if (marker_ == marker::restoring) {
-    for (const auto* const own : {"FORMAT", "FORMAT.new", "journal", "state", "HOLDER", "LOCK"})
+    for (const auto* const own :
+         {"FORMAT", "FORMAT.new", "journal", "state", "HOLDER", "LOCK", "RUNNING"})
       fs::remove_all(directory_ / own);
     if (!lock_->sync())
       throw file_error(directory_, std::generic_category().message(errno));

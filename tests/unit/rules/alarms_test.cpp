@@ -56,6 +56,16 @@ TEST_CASE("an alarm that has come to more is told again, and stands since it was
   CHECK(book.raised().size() == 1);
 }
 
+TEST_CASE("an unclean restart stands for an hour", "[alarms]") {
+  alarm_book book{{}};
+  REQUIRE(names(book.take(report("unclean-restart", "node 3"), at(1s))) ==
+          words{"unclean-restart node 3"});
+  CHECK(book.next_tick() == 1s + 1h);
+  CHECK(book.tick(at(1h)).empty());
+  CHECK(names(book.tick(at(1s + 1h))) == words{"over unclean-restart node 3"});
+  CHECK_FALSE(book.next_tick());
+}
+
 TEST_CASE("what was dropped is told when there is some, and when it has doubled", "[alarms]") {
   using enum dropped_watch::news;
   dropped_watch dropped;
