@@ -78,8 +78,8 @@ add_library(waybill_figures STATIC
   figures/figures_board.cpp figures/leader_tally.cpp figures/metrics_page.cpp figures/partitions_page.cpp figures/metrics_text.cpp
   figures/partition_figures.cpp figures/publish_times.cpp figures/topic_sums.cpp
   figures/letter_count.cpp figures/node_trends.cpp figures/own_summary.cpp figures/series.cpp figures/edge_counters.cpp
-  figures/client_lists.cpp figures/connection_registry.cpp figures/node_history.cpp)
-target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits)
+  figures/client_lists.cpp figures/connection_registry.cpp figures/node_history.cpp figures/gateway_metrics.cpp)
+target_link_libraries(waybill_figures PUBLIC waybill_rules waybill_limits PRIVATE waybill_amqp_records)
 
 # The text of the coordinator's records, which the command line reads too: no CAF.
 add_library(waybill_records STATIC coordination/cluster_records.cpp coordination/known_topics.cpp coordination/topic_migration.cpp

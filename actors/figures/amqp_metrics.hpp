@@ -1,6 +1,8 @@
 // What a node's AMQP gateway counts for the metrics page. Source: docs/monitoring.md.
 #pragma once
 
+#include "actors/figures/client_names.hpp"
+
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -21,6 +23,11 @@ struct amqp_metrics {
   count acknowledged{0}, requeued{0}, rejected{0};
   /// Channels and connections that the node has closed, by reply code.
   std::array<count, 600> errors{};
+
+  struct queue_name {
+    std::string queue, vhost;
+  };
+  client_names<queue_name> queue_names; ///< by topic: the cluster's stored queues
 };
 
 } // namespace waybill

@@ -1,10 +1,9 @@
 // Writes each metric of a node, with its name and help text.
 #include "actors/figures/metrics_page.hpp"
 
-#include "actors/figures/amqp_metrics.hpp"
 #include "actors/figures/edge_counters.hpp"
 #include "actors/figures/figures_board.hpp"
-#include "actors/figures/kafka_metrics.hpp"
+#include "actors/figures/gateway_metrics.hpp"
 #include "actors/figures/topic_sums.hpp"
 #include "storage/model/memory_pool.hpp"
 
@@ -20,7 +19,9 @@ class page {
 public:
   page(const figures_board& board, const metrics_frame& frame, text_form form)
       : board_{board}, frame_{frame}, now_{board.view()},
-        sums_{sum_up(now_, frame.bounds.http.metrics_topics_max)}, to_{form, frame.bytes} {}
+        sums_{sum_up(now_, frame.bounds.http.metrics_topics_max, frame.extents)}, to_{form,
+                                                                                      frame.bytes} {
+  }
 
   std::string write() && {
     process();
@@ -41,8 +42,9 @@ public:
     backups();
     edges();
     clients();
-    amqp_gateway();
-    kafka_gateway();
+    add_gateway_metrics(to_, board_);
+    add_client_names(to_, board_,
+                     {now_.partitions.data(), sums_.left_out ? 0 : now_.partitions.size()});
     memory();
     limits_used();
     http();
@@ -107,6 +109,12 @@ private:
     each(rows, "waybill_batches_repeated", counter,
          "Duplicate batches that were recognised and not stored again.",
          [](const auto& t) { return t.repeated; });
+    each(sums_.stored, "waybill_topic_stored_messages", gauge,
+         "Messages in the logs of the partitions led here.",
+         [](const auto& s) { return s.messages; });
+    each(sums_.stored, "waybill_topic_stored_bytes", gauge,
+         "Size of those messages in one replica; an estimate once some are deleted.",
+         [](const auto& s) { return s.bytes; });
     one("waybill_metrics_left_out", gauge,
         "Topics without their own series, because this node leads more than "
         "http.metrics-topics-max.",
@@ -374,56 +382,6 @@ private:
     for (std::size_t code = 0; code < board_.refused.size(); ++code)
       if (const std::uint64_t times = board_.refused[code])
         to_.add(label("code", to_string(static_cast<ec>(code))), times);
-  }
-
-  void amqp_gateway() {
-    const auto& of = *board_.amqp;
-    one("waybill_amqp_connections", gauge, "Open AMQP connections.", of.connections.load());
-    one("waybill_amqp_channels", gauge, "Open AMQP channels.", of.channels.load());
-    one("waybill_amqp_consumers", gauge, "AMQP consumers on this node.", of.consumers.load());
-    to_.begin("waybill_amqp_definitions", gauge, "What is declared in the cluster, by kind.");
-    to_.add(label("kind", "vhost"), of.vhosts);
-    to_.add(label("kind", "exchange"), of.exchanges);
-    to_.add(label("kind", "queue"), of.queues);
-    to_.add(label("kind", "binding"), of.bindings);
-    to_.add(label("kind", "policy"), of.policies);
-    one("waybill_amqp_exclusive_bytes", gauge, "Memory that this node's exclusive queues use.",
-        of.exclusive_bytes.load());
-    one("waybill_amqp_published", counter, "Messages that AMQP clients published.",
-        of.published.load());
-    one("waybill_amqp_publishes_failed", counter,
-        "Published messages that a queue refused, or did not confirm in time.", of.failed.load());
-    to_.begin("waybill_amqp_delivered", counter, "Messages sent to AMQP clients.");
-    to_.add(label("redelivered", "false"), of.delivered);
-    to_.add(label("redelivered", "true"), of.redelivered);
-    to_.begin("waybill_amqp_settled", counter, "Deliveries that AMQP clients settled, by outcome.");
-    to_.add(label("outcome", "acknowledged"), of.acknowledged);
-    to_.add(label("outcome", "requeued"), of.requeued);
-    to_.add(label("outcome", "rejected"), of.rejected);
-    to_.begin("waybill_amqp_errors", counter,
-              "Channels and connections that the node closed, by reply code.");
-    for (std::size_t code = 0; code < of.errors.size(); ++code)
-      if (const std::uint64_t times = of.errors[code])
-        to_.add(label("code", std::to_string(code)), times);
-  }
-
-  void kafka_gateway() {
-    const auto& of = *board_.kafka;
-    one("waybill_kafka_connections", gauge, "Open Kafka connections.", of.connections.load());
-    one("waybill_kafka_requests", counter, "Requests of Kafka clients.", of.requests.load());
-    one("waybill_kafka_bad_requests", counter,
-        "Malformed, unsupported or oversized requests, which closed their connections.",
-        of.bad_requests.load());
-    one("waybill_kafka_produced", counter, "Records confirmed to Kafka clients.",
-        of.produced.load());
-    one("waybill_kafka_fetched", counter, "Records sent to Kafka clients.", of.fetched.load());
-    to_.begin("waybill_kafka_produce_errors", counter,
-              "Batches that were not confirmed, by Kafka's error code.");
-    for (int code = -1; const auto& each : of.produce_errors) {
-      if (const std::uint64_t times = each)
-        to_.add(label("code", std::to_string(code)), times);
-      ++code;
-    }
   }
 
   void memory() {

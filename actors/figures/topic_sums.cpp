@@ -67,6 +67,19 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
   to.history.push_back({labels, history});
 }
 
+/// As the console's Stored and Size (own_summary.cpp).
+stored_metrics stored_in(std::span<const led> partitions, const extent_source& extents) {
+  stored_metrics sum;
+  for (const auto& each : partitions)
+    if (const auto& view = each.figures->view) {
+      partition_view stored; // without the groups, which are dear to copy
+      stored.held = view->held;
+      extents(each.partition).add_to(stored);
+      sum += {stored.held, each.figures->bytes_of_newest(stored.held)};
+    }
+  return sum;
+}
+
 template <class Figures>
 void make_one(std::vector<labelled<Figures>>& rows) {
   Figures all{};
@@ -85,6 +98,12 @@ compaction_metrics& compaction_metrics::operator+=(const compaction_metrics& oth
   return *this;
 }
 
+stored_metrics& stored_metrics::operator+=(const stored_metrics& other) noexcept {
+  messages += other.messages;
+  bytes += other.bytes;
+  return *this;
+}
+
 history_metrics& history_metrics::operator+=(const history_metrics& other) noexcept {
   oldest = earlier_of({oldest, other.oldest});
   return *this;
@@ -97,7 +116,7 @@ undecided_metrics& undecided_metrics::operator+=(const undecided_metrics& other)
   return *this;
 }
 
-topic_sums sum_up(const board_view& board, std::uint64_t topics_max) {
+topic_sums sum_up(const board_view& board, std::uint64_t topics_max, const extent_source& extents) {
   topic_sums sums;
   sums.took = board.took;
   const auto& all = board.partitions;
@@ -106,6 +125,8 @@ topic_sums sum_up(const board_view& board, std::uint64_t topics_max) {
       return each.partition.topic != first->partition.topic;
     });
     add_topic(sums, board, {first, last});
+    if (extents)
+      sums.stored.push_back({sums.topics.back().labels, stored_in({first, last}, extents)});
     first = last;
   }
   for (const auto& each : all)
@@ -117,6 +138,8 @@ topic_sums sum_up(const board_view& board, std::uint64_t topics_max) {
     make_one(sums.undecided);
     make_one(sums.compaction);
     make_one(sums.history);
+    if (extents)
+      make_one(sums.stored);
   }
   return sums;
 }

@@ -2,8 +2,10 @@
 #pragma once
 
 #include "actors/figures/figures_board.hpp"
+#include "actors/figures/log_extent.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -33,12 +35,22 @@ struct history_metrics {
   history_metrics& operator+=(const history_metrics& other) noexcept;
 };
 
+/// In one replica.
+struct stored_metrics {
+  std::uint64_t messages = 0, bytes = 0;
+  stored_metrics& operator+=(const stored_metrics& other) noexcept;
+};
+
+/// Must not wait for a disk.
+using extent_source = std::function<log_extent(partition_id)>;
+
 struct topic_sums {
   std::vector<labelled<topic_counters>> topics;
   std::vector<labelled<group_figures>> groups;
   std::vector<labelled<undecided_metrics>> undecided;   ///< by topic
   std::vector<labelled<compaction_metrics>> compaction; ///< likewise
   std::vector<labelled<history_metrics>> history;
+  std::vector<labelled<stored_metrics>> stored; ///< empty without an `extent_source`
   leader_durations took;
   /// Topics without a row; if any, each kind has one row without labels.
   std::uint64_t left_out = 0;
@@ -49,6 +61,8 @@ struct topic_sums {
 };
 
 /// @param topics_max with more topics than this, no topic has a row of its own
-[[nodiscard]] topic_sums sum_up(const board_view& board, std::uint64_t topics_max);
+/// @param extents empty: the store is not open
+[[nodiscard]] topic_sums sum_up(const board_view& board, std::uint64_t topics_max,
+                                const extent_source& extents);
 
 } // namespace waybill

@@ -69,11 +69,15 @@ public:
       : frame_{config.bounds(), version_text().substr(version_text().find(' ') + 1), {}},
         figures_{std::move(figures)} {}
 
-  answer get(text_form form) {
+  /// @param data null: the store is not open
+  answer get(text_form form, const store* data) {
     auto& page = written_[static_cast<std::size_t>(form)];
     const auto now = std::chrono::steady_clock::now();
     if (page.body.size() == 0 || now - page.at >= page_lasts) {
       frame_.used = read_process_figures();
+      frame_.extents = nullptr;
+      if (data)
+        frame_.extents = [data](partition_id each) { return log_extent::read_counts(*data, each); };
       frame_.bytes = page.body.size() + page.body.size() / 8;
       page = {shared_bytes{metrics_page(*figures_, frame_, form)}, now};
       figures_->page_took =
@@ -204,7 +208,10 @@ struct front_state : std::enable_shared_from_this<front_state> {
   answer page(text_form form) {
     const std::lock_guard lock{serving};
     topics.look(figures->led().topics);
-    return metrics.get(form);
+    std::shared_ptr<const store> data;
+    if (const std::lock_guard inner{guard}; node)
+      data = node->data;
+    return metrics.get(form, data.get());
   }
 
   /// Each server has the whole limit, so clients that fill one server keep no probe from the other.

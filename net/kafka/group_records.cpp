@@ -1,5 +1,6 @@
 // Who coordinates a group, and its record.
 #include "actors/figures/connection_registry.hpp"
+#include "actors/figures/kafka_metrics.hpp"
 #include "net/kafka/group_host.hpp"
 
 namespace waybill::kafka {
@@ -87,11 +88,14 @@ void group_host::publish(const std::string& key, const group_state* state) {
   if (state) {
     known_[key] = {state->id,    state->protocol_type, state->topics,
                    state->owner, state->fence,         state->phase};
+    if (!is_valid_name(state->id))
+      node_.kafka().group_ids.set(group_name_of(state->id), state->id);
     registry.set_members(
         group_name_of(state->id),
         members_to_show(*state, state->owner == node_.name() ? listed_members_max : 0));
   } else if (const auto gone = known_.extract(key)) {
     registry.set_members(group_name_of(gone.mapped().id), {});
+    node_.kafka().group_ids.erase(group_name_of(gone.mapped().id));
     surveys_.forget(); // only a later one has all the topics that the record had
   }
 }

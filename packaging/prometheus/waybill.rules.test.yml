@@ -49,6 +49,8 @@ tests:
       - {<<: *none, alertname: WaybillGroupLate}
       - {<<: *none, alertname: WaybillDeadLetters}
       - {<<: *none, alertname: WaybillTransactionUndecided}
+      - {<<: *none, alertname: WaybillQueueNotForwarding}
+      - {<<: *none, alertname: WaybillUncleanRestart}
       - {<<: *none, alertname: WaybillAtMinimum}
       - {<<: *none, alertname: WaybillDiskFullSoon}
       - {<<: *none, alertname: WaybillLimitNear}
@@ -187,3 +189,25 @@ tests:
           - exp_labels: {severity: warning, instance: depot-1}
             exp_annotations:
               summary: "A partition led by depot-1 has not been audited for 3h 0m 0s. Run: waybill alarms"
+
+  - name: A queue that cannot forward is told when it lasts, and an unclean restart at once.
+    interval: 1m
+    input_series:
+      - series: waybill_alarms{instance="depot-1", name="amqp-letters-waiting", level="notice"}
+        values: 1x30
+      - series: waybill_alarms{instance="depot-3", name="unclean-restart", level="notice"}
+        values: 1x30
+    alert_rule_test:
+      - {eval_time: 10m, alertname: WaybillQueueNotForwarding}
+      - eval_time: 20m
+        alertname: WaybillQueueNotForwarding
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: depot-1}
+            exp_annotations:
+              summary: "A queue led by depot-1 cannot forward messages to its dead-letter exchange. Run: waybill alarms"
+      - eval_time: 1m
+        alertname: WaybillUncleanRestart
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: depot-3}
+            exp_annotations:
+              summary: "depot-3 has restarted without a clean stop. Run: waybill alarms"

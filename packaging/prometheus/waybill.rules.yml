@@ -65,6 +65,14 @@ groups:
           severity: warning
         annotations:
           summary: "Messages of {{ $labels.topic }} are becoming dead letters. Run: waybill dlq list {{ $labels.topic }} --group {{ $labels.group }}"
+      # A retry queue is neither late nor makes dead letters while its messages are forwarded. This tells when they are not.
+      - alert: WaybillQueueNotForwarding
+        expr: sum by (instance) (waybill_alarms{name="amqp-letters-waiting"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A queue led by {{ $labels.instance }} cannot forward messages to its dead-letter exchange. Run: waybill alarms"
       - alert: WaybillTransactionUndecided
         expr: time() - min by (topic) (waybill_transactions_oldest_timestamp_seconds) > 300
         for: 5m
@@ -72,6 +80,12 @@ groups:
           severity: warning
         annotations:
           summary: "A prepared message of {{ $labels.topic }} has been undecided for {{ $value | humanizeDuration }}. Run: waybill transaction list {{ $labels.topic }}"
+      - alert: WaybillUncleanRestart
+        expr: sum by (instance) (waybill_alarms{name="unclean-restart"}) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has restarted without a clean stop. Run: waybill alarms"
       - alert: WaybillAtMinimum
         expr: sum by (instance) (waybill_partitions_at_minimum) > 0
         for: 10m

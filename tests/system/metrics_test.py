@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """What a node tells over HTTP, read by Debian's Prometheus: its metrics, the alert rules and the
 board in Grafana that are made of them, and their table in the documentation.
 
@@ -15,6 +15,8 @@ import time
 import urllib.parse
 from collections.abc import Iterator
 from typing import Any
+
+import pika  # type: ignore[import]
 
 sys.dont_write_bytecode = True
 from support import programs  # noqa: E402
@@ -38,10 +40,10 @@ def names_on(page: str) -> set[str]:
     return told
 
 
-def expressions() -> list[str]:
-    """The board's queries, its variables filled in."""
+def expressions(title: str = "") -> list[str]:
+    """The queries of the board's panels whose titles end so, its variables filled in."""
     panels = json.loads(BOARD.read_text(encoding="utf-8"))["panels"]
-    found = [target["expr"] for panel in panels for target in panel.get("targets", [])]
+    found = [target["expr"] for panel in panels if panel["title"].endswith(title) for target in panel.get("targets", [])]
     return [re.sub(r"\$(instance|topic)", ".*", each.replace("$__rate_interval", "1m"))
             for each in found]
 
@@ -172,6 +174,95 @@ def prometheus_reads_it(folder: pathlib.Path, node: str) -> None:
     say(f"prometheus: it reads the node, {len(rules)} rules and the board's queries")
 
 
+def fill_queues(node: programs.Node) -> None:
+    """Retry queues that are well, and queues that are stuck."""
+    host, port = node.amqp.rsplit(":", 1)
+    hour = 3_600_000
+    with pika.BlockingConnection(pika.ConnectionParameters(host, int(port))) as connection:
+        channel = connection.channel()
+        channel.confirm_delivery()
+
+        def fill(queue: str, arguments: dict[str, Any], count: int = 3, expiration: int | None = None) -> None:
+            channel.queue_declare(queue, durable=True, arguments={f"x-{key}": value for key, value in arguments.items()})
+            for _ in range(count):
+                channel.basic_publish("", queue, "job", pika.BasicProperties(expiration=expiration and str(expiration)))
+
+        def take(queue: str, count: int) -> None:
+            for _ in range(count):
+                until(f"{queue} has a message", lambda: channel.basic_get(queue, auto_ack=True)[0])
+        back: dict[str, Any] = {"dead-letter-exchange": "", "dead-letter-routing-key": "jobs"}
+        fill("jobs", {}, 0)
+        node.waybill.call("amqp", "policy", "set", "later", "^retry.policy$", json.dumps({**back, "message-ttl": hour}), "--yes")
+        fill("retry.policy", {})
+        fill("retry:1h", {**back, "message-ttl": hour})
+        fill("retry.each", back, expiration=hour)
+        fill("retry.busy", {**back, "message-ttl": 1}, 20)
+        take("jobs", 20)
+        fill("retry.purged", {**back, "message-ttl": hour})
+        channel.queue_purge("retry.purged")
+        fill("retry.purged", {**back, "message-ttl": hour})
+        fill("stuck.nowhere", {"dead-letter-exchange": "missing", "message-ttl": 1})
+        fill("stuck.forever", back)
+        fill("stuck.abandoned", {**back, "message-ttl": hour})
+        take("stuck.abandoned", 1)
+
+
+def alerts_after_an_hour(folder: pathlib.Path, page: str, expected: list[str]) -> None:
+    """Has promtool judge an hour in which the gauges stay, and each minute repeats what the topics have counted."""
+    now, series = time.time(), []
+    for name, labels, value in re.findall(r"^(\w+)(?:{(.*)})? (\S+)$", page, re.MULTILINE):
+        values = f"{value}x60"
+        if name.endswith("_timestamp_seconds"):
+            values = f"{round(float(value) - now)}x60"
+        elif name.endswith("_total") and "topic=" in labels:
+            values = f"0+{value}x60"
+        series.append({"series": f'{name}{{instance="node",{labels}}}', "values": values})
+    firing = {"expr": 'count by (alertname, topic) (ALERTS{alertstate="firing"})', "eval_time": "1h",
+              "exp_samples": [{"labels": each, "value": 1} for each in expected]}
+    tests = folder / "real.test.yml"
+    tests.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [
+        {"interval": "1m", "input_series": series, "promql_expr_test": [firing]}]}), encoding="utf-8")
+    promtool("test", "rules", tests)
+
+
+def only_stuck_queues_alert(node: programs.Node) -> None:
+    lines = ['waybill_alarms{name="amqp-letters-waiting"', *(
+        f'waybill_group_messages{{topic="{topic}",group="queue",state="ready"}} {count}\n' for topic, count in (
+            ("jobs", 0), ("retry.busy", 0), ("retry.policy", 3), ("retry.each", 3), ("retry.purged", 3), ("stuck.abandoned", 2)))]
+
+    def whole_page() -> str:
+        page = str(ask_http(node.http, "/metrics")[1])
+        return page if all(line in page for line in lines) else ""
+    page = until("the metrics have every queue", whole_page, details=lambda: ask_http(node.http, "/metrics")[1])
+    alerts_after_an_hour(node.work, page, ['{alertname="WaybillQueueNotForwarding"}', *(
+        f'{{alertname="WaybillGroupLate",topic="stuck.{each}"}}' for each in ("forever", "abandoned"))])
+    say("rules: no retry queue fires one, and each stuck queue does")
+
+
+def the_board_has_clients_names(node: programs.Node) -> None:
+    group_id = 'My "App"/orders:v1'
+    node.waybill.call("topic", "create", "clicks", "--partitions", "1", "--keep", "1h")
+    node.waybill.call("publish", "clicks", lines=["one", "two", "three"])
+    for each in (group_id.encode(), b"not UTF-8: \xff"):
+        subprocess.run([b"kcat", b"-b", node.kafka.encode(), b"-G", each, b"-c", b"3",
+                        b"-X", b"auto.offset.reset=earliest", b"clicks"],
+                       check=True, capture_output=True, timeout=120)
+    node.waybill.call("publish", "clicks", lines=["four"])
+    with a_prometheus(node.work, node.http) as address:
+        def shown(expression: str, label: str) -> dict[str, float]:
+            found = (query(address, "query", query=expression) or {}).get("result", [])
+            return {each["metric"][label]: float(each["value"][1]) for each in found}
+        for title, label, name in (("by Kafka group", "group_id", group_id), ("by queue", "queue", "stuck.forever")):
+            for each in expressions(title):
+                until(f"{each} shows {name}", lambda: name in shown(each.replace("topk(10,", "topk(99,"), label))
+        until("a group has its lag", lambda: shown(*expressions("Lag, by Kafka group"), "group_id")[group_id] == 1)
+        must("a queue has its length", shown(*expressions("Ready, by queue"), "queue")["retry:1h"] == 3)
+        listed = json.loads(ask_http(node.http, "/v1/topics?match=clicks")[1])["items"][0]["held_bytes"]
+        until("a topic's size is the console's", lambda: listed > 0 and shown(
+            expressions("Size on disk, by topic")[0].replace("topk(10,", "topk(99,"), "topic")["clicks"] == listed)
+    say("board: Kafka's groups and AMQP's queues under their own names, and a topic's size")
+
+
 def main() -> None:
     binaries = programs.parse_bin(__doc__)
     with tempfile.TemporaryDirectory(prefix="waybill-metrics-") as directory:
@@ -200,6 +291,15 @@ def main() -> None:
             node.stop()
         finally:
             node.kill_if_alive()
+    with tempfile.TemporaryDirectory(prefix="waybill-metrics-") as directory:
+        node = programs.Node.within(binaries, pathlib.Path(directory), "--storage.disk-free-min=0",
+                                    "--kafka.rebalance-delay=1ms", listeners=["amqp", "kafka", "http"])
+        with node:
+            fill_queues(node)
+            only_stuck_queues_alert(node)
+        with node:
+            only_stuck_queues_alert(node)
+            the_board_has_clients_names(node)
 
 
 if __name__ == "__main__":

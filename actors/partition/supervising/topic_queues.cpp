@@ -1,4 +1,6 @@
 // Which topics hold AMQP queues, and what that means for Kafka's clients.
+#include "actors/figures/amqp_metrics.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/supervising/supervisor_state.hpp"
 #include "storage/amqp/records.hpp"
 #include "storage/model/namesakes.hpp"
@@ -40,6 +42,12 @@ void topic_table::take_queues(const versioned_list& records) {
       of_queues_.erase(of_queues_.find(former.mapped()));
     if (!now.first.empty())
       of_queues_.insert(queue_topics_[key] = now);
+    auto& names = all_.scope.node->figures->amqp->queue_names;
+    if (!now.first.empty())
+      names.set(now.first, {queue->name, queue->vhost});
+    if (former && !of_queues_.contains({former.mapped().first, true}) &&
+        !of_queues_.contains({former.mapped().first, false}))
+      names.erase(former.mapped().first);
     if (former && former.mapped() == now)
       continue;
     if (former && now.first.empty())
