@@ -435,6 +435,9 @@ interface Session {
   # For administrators. The connection may outlast the answer by a moment. An AMQP client is told the reason.
   listGroupMembers @73 (topic :Text, group :Text) -> (outcome :GroupMembersOutcome);
   # Those members of one of Kafka's groups that read the topic.
+  listKafkaIds @83 (topic :Text, groups :List(Text)) -> (outcome :KafkaIdsOutcome);
+  # For each of at most 1,000 groups of the topic, the group id that Kafka's clients use; "": it is the
+  # group's name, is not known, or the caller may not see the group.
 
   listUsers @33 () -> (outcome :UsersOutcome);
   # All of them for an administrator; for anybody else that user alone.
@@ -1764,6 +1767,15 @@ struct GroupMembersOutcome {
       members @1 :List(GroupMember);
     }
     error @2 :Error;
+  }
+}
+
+struct KafkaIdsOutcome {
+  union {
+    ok :group {
+      ids @0 :List(Text);
+    }
+    error @1 :Error;
   }
 }
 

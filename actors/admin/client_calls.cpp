@@ -1,7 +1,9 @@
 // The calls about connections and the members of Kafka's groups. Each node knows only its own.
 #include "actors/admin/client_views.hpp"
 #include "actors/admin/exchange.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/figures/figures_desk.hpp"
+#include "actors/figures/kafka_metrics.hpp"
 
 namespace waybill {
 
@@ -117,6 +119,22 @@ void serve(const model::list_group_members_request& request,
   });
 }
 
+call_terms terms(const model::list_kafka_ids_request& request, const admin_caller& /*caller*/) {
+  if (request.groups.size() > model::kafka_ids_max)
+    return {.refusal = too_many("groups", model::kafka_ids_max)};
+  return {{{need::kind::know, request.topic}}};
+}
+void serve(const model::list_kafka_ids_request& request,
+           const admin_reply<model::kafka_id_listing>& reply) {
+  const auto& known = reply.node().figures->kafka->group_ids;
+  model::kafka_id_listing found;
+  for (const auto& group : request.groups)
+    found.ids.push_back(reply.caller().may({need::kind::see_group, request.topic, group})
+                            ? known.find(group).value_or("")
+                            : "");
+  reply.send(std::move(found));
+}
+
 } // namespace
 
 std::span<const call_row> client_rows() {
@@ -124,6 +142,7 @@ std::span<const call_row> client_rows() {
       row<model::list_connections_request, terms, serve>,
       row<model::close_connection_request, terms, serve>,
       row<model::list_group_members_request, terms, serve>,
+      row<model::list_kafka_ids_request, terms, serve>,
   };
   return rows;
 }

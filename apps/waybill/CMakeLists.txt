@@ -25,7 +25,7 @@ find_package(CURL REQUIRED)
 
 # All commands: the program's, and what the manual is written from.
 add_library(waybill_commands STATIC
-  all_commands.cpp command.cpp common/queue_names.cpp
+  all_commands.cpp command.cpp common/group_names.cpp common/queue_names.cpp
   alarms/alarms.cpp alarms/node_alarms.cpp
   amqp/amqp.cpp amqp/lists.cpp amqp/vhosts.cpp
   audit/audit.cpp audit/edges_text.cpp audit/lost.cpp audit/line_spool.cpp audit/lost_messages.cpp audit/prepared_lines.cpp audit/trace.cpp
@@ -62,7 +62,7 @@ add_library(waybill_commands STATIC
 target_link_libraries(waybill_commands PUBLIC waybill_cli_parts waybill_client CLI11::CLI11
                       PRIVATE waybill_archive waybill_config waybill_rules waybill_storage waybill_tls
                               waybill_databases CURL::libcurl)
-target_link_libraries(waybill_commands PRIVATE waybill_archive waybill_records waybill_amqp_records)
+target_link_libraries(waybill_commands PRIVATE waybill_archive waybill_records waybill_amqp_records waybill_kafka_records)
 target_compile_definitions(waybill_commands PUBLIC WAYBILL_VERSION="${PROJECT_VERSION}")
 # Only the unit `parser` includes CLI11.
 waybill_units(waybill_commands PRECOMPILED json

@@ -2,6 +2,7 @@
 // manual pages and the shells' completion are written from the same tables.
 #include "apps/waybill/command.hpp"
 #include "apps/waybill/common/advice.hpp"
+#include "apps/waybill/common/group_names.hpp"
 #include "apps/waybill/common/help.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
@@ -100,6 +101,8 @@ status run_command(context& c, const CLI::App& app) {
   try {
     if (c.named_topic)
       *c.named_topic = topic_meant(c, *c.named_topic);
+    if (c.named_topic && c.named_group)
+      *c.named_group = group_meant(c, *c.named_topic, *c.named_group);
     return c.run();
   } catch (const client_error& e) {
     const auto meant = what_was_meant(c, app, e.code());

@@ -32,6 +32,7 @@ struct context {
   /// Of common/queue_names.hpp: `--vhost`, and the argument that may hold a queue's name.
   std::optional<std::string> queue_vhost{};
   std::string* named_topic = nullptr;
+  std::string* named_group = nullptr; ///< of common/group_names.hpp
 
   /// @throws client_error `unreachable`, at once, when all servers are on this machine and nothing
   ///   listens there. Not if a node was just started, or `timeout` is given

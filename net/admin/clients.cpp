@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <ranges>
 
 namespace waybill::admin {
 
@@ -88,6 +89,36 @@ std::optional<kafka_group_view> describe_kafka_group(admin_api& cluster, const s
     view.partitions.push_back(std::move(row));
   }
   return view;
+}
+
+kafka_ids::kafka_ids(admin_api& cluster, const std::string& topic,
+                     std::vector<std::string> groups) {
+  std::erase_if(groups, [](const std::string& each) { return !each.starts_with("kafka."); });
+  try {
+    for (const auto some : groups | std::views::chunk(model::kafka_ids_max)) {
+      const auto found =
+          ask(cluster, model::list_kafka_ids_request{topic, {some.begin(), some.end()}});
+      for (const auto& [group, id] : std::views::zip(some, found.ids))
+        ids_.emplace(group, id);
+    }
+  } catch (const client_error&) { // the groups' names serve as well, and 0.3.0 lacks the call
+    return;
+  }
+}
+
+kafka_ids::kafka_ids(admin_api& cluster, const std::string& topic,
+                     const std::vector<group_info>& groups)
+    : kafka_ids{cluster, topic,
+                groups | std::views::transform(&group_info::name) |
+                    std::ranges::to<std::vector>()} {}
+
+std::string kafka_ids::of(const std::string& group) const {
+  const auto found = ids_.find(group);
+  return found == ids_.end() ? "" : found->second;
+}
+
+std::string kafka_id_of(admin_api& cluster, const std::string& topic, const std::string& group) {
+  return kafka_ids{cluster, topic, std::vector{group}}.of(group);
 }
 
 } // namespace waybill::admin

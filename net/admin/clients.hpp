@@ -4,6 +4,8 @@
 #include "net/admin/operation.hpp"
 #include "net/model/clients.hpp"
 
+#include <map>
+
 namespace waybill::admin {
 
 struct closed_connection {
@@ -33,5 +35,22 @@ WAYBILL_HAS_TABLE(kafka_group_view);
 /// kind `offsets`.
 [[nodiscard]] std::optional<kafka_group_view>
 describe_kafka_group(admin_api& cluster, const std::string& topic, const group_info& group);
+
+/// The group ids that Kafka's clients use for some groups of a topic, where they differ from the
+/// groups' names.
+class kafka_ids {
+public:
+  /// Asks the node only if some name may stand for an id. If the node does not tell, none is known.
+  kafka_ids(admin_api& cluster, const std::string& topic, std::vector<std::string> groups);
+  kafka_ids(admin_api& cluster, const std::string& topic, const std::vector<group_info>& groups);
+  /// Empty: the group has no other name.
+  [[nodiscard]] std::string of(const std::string& group) const;
+
+private:
+  std::map<std::string, std::string> ids_;
+};
+/// Likewise for one group.
+[[nodiscard]] std::string kafka_id_of(admin_api& cluster, const std::string& topic,
+                                      const std::string& group);
 
 } // namespace waybill::admin

@@ -12,11 +12,15 @@ struct topic_group {
   std::string_view topic;
   const group_info* group = nullptr;
   std::optional<kafka_group_view> kafka{};
+  std::string kafka_id{};
 };
 WAYBILL_TABLE(
     topic_group, "GroupDetails", "",
     {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*"),
-     WAYBILL_JSON(kafka, "kafka", "For a group of the kind `offsets`; not in lists").or_absent()});
+     WAYBILL_JSON(kafka, "kafka", "For a group of the kind `offsets`; not in lists").or_absent(),
+     WAYBILL_JSON(kafka_id, "kafka_id",
+                  "The group id that Kafka's clients use, if it is not the group's name")
+         .or_absent()});
 
 struct topic_finding {
   std::string_view topic, group;
@@ -65,8 +69,8 @@ void add_group_schemas(schema_set& to) {
 }
 
 json group_json(const std::string& topic, const group_info& group,
-                std::optional<kafka_group_view> kafka) {
-  return json_of(topic_group{topic, &group, std::move(kafka)});
+                std::optional<kafka_group_view> kafka, std::string kafka_id) {
+  return json_of(topic_group{topic, &group, std::move(kafka), std::move(kafka_id)});
 }
 
 group_info find_group(admin_api& depot, const std::string& topic, const std::string& group) {

@@ -6,7 +6,8 @@
 namespace waybill::admin {
 
 [[nodiscard]] json group_json(const std::string& topic, const group_info& group,
-                              std::optional<kafka_group_view> kafka = {});
+                              std::optional<kafka_group_view> kafka = {},
+                              std::string kafka_id = {});
 [[nodiscard]] json why_json(const std::string& topic, const std::string& group,
                             const group_finding& f);
 

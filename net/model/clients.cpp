@@ -59,5 +59,8 @@ WAYBILL_TABLE(group_membership, "", "",
               {WAYBILL_WIRE(state, "state"), WAYBILL_WIRE(members, "members")});
 WAYBILL_CALL(list_group_members_request, "listGroupMembers",
              {WAYBILL_WIRE(topic, "topic"), WAYBILL_WIRE(group, "group")});
+WAYBILL_TABLE(kafka_id_listing, "", "", {WAYBILL_WIRE(ids, "ids")});
+WAYBILL_CALL(list_kafka_ids_request, "listKafkaIds",
+             {WAYBILL_WIRE(topic, "topic"), WAYBILL_WIRE(groups, "groups")});
 
 } // namespace waybill::model

@@ -65,4 +65,14 @@ struct list_group_members_request {
   std::string topic, group;
 };
 
+inline constexpr std::size_t kafka_ids_max = 1'000; ///< in one call
+struct kafka_id_listing {
+  std::vector<std::string> ids; ///< one for each group; empty: it has no other name
+};
+struct list_kafka_ids_request {
+  WAYBILL_ANSWERED_BY(kafka_id_listing);
+  std::string topic;
+  std::vector<std::string> groups;
+};
+
 } // namespace waybill::model

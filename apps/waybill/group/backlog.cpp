@@ -2,14 +2,17 @@
 #include "apps/waybill/group/backlog.hpp"
 
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/group_names.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/clients.hpp"
 
 #include <algorithm>
 #include <array>
 #include <map>
+#include <ranges>
 
 namespace waybill::cli {
 
@@ -47,9 +50,13 @@ status list_backlog(context& c) {
   client depot = c.connect();
   std::vector<backlog_line> all;
   std::map<std::string, std::string> queues;
+  std::map<std::string, kafka_ids> ids;
   for (const auto& topic : depot.list_topics()) {
     warn_if_incomplete(c, topic);
     queues[topic.name] = queue_text(topic);
+    ids.try_emplace(topic.name, depot, topic.name,
+                    topic.backlog | std::views::transform(&group_backlog::group) |
+                        std::ranges::to<std::vector>());
     for (const auto& group : topic.backlog)
       all.push_back({topic.name, group});
   }
@@ -64,10 +71,14 @@ status list_backlog(context& c) {
   std::string lines;
   for (const auto& each : all) {
     const auto& g = each.group;
-    lines += json_line(backlog_json(each));
+    const auto id = ids.at(each.topic).of(g.group);
+    auto object = backlog_json(each);
+    if (!id.empty())
+      object["kafka_id"] = id;
+    lines += json_line(object);
     const auto& queue = queues[each.topic];
-    t.add({queue.empty() ? each.topic : "queue " + queue, g.group, lag_text(g), age_text(g.oldest),
-           grouped(g.with_consumers), grouped(g.dead), grouped(g.undecided)});
+    t.add({queue.empty() ? each.topic : "queue " + queue, group_text(g.group, id), lag_text(g),
+           age_text(g.oldest), grouped(g.with_consumers), grouped(g.dead), grouped(g.undecided)});
   }
   print(c.json_wanted ? lines : t.empty() ? "No groups.\n" : t.text());
   return status::done;

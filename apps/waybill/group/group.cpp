@@ -1,5 +1,6 @@
 // `waybill group`: list, describe, set, seen, delete; `seek` has a file of its own.
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/group_names.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
@@ -148,15 +149,17 @@ status list(context& c, const group_settings& s) {
            {"UNDECIDED", align::right, overlong::goes_on, true}}};
   std::string lines, filters;
   std::vector<std::string> kafka_groups;
+  const kafka_ids ids{cluster, s.topic, groups};
   for (const auto& group : groups) {
-    lines += json_line(group_json(s.topic, group));
+    lines += json_line(group_json(s.topic, group, {}, ids.of(group.name)));
+    const auto name = group_text(group.name, ids.of(group.name));
     const auto all = sum_of(group);
-    t.add({group.name, group_lag_text(all), grouped(all.leased), grouped(all.delayed),
-           grouped(all.acked), grouped(all.dead), grouped(all.consumers), grouped(all.filtered),
+    t.add({name, group_lag_text(all), grouped(all.leased), grouped(all.delayed), grouped(all.acked),
+           grouped(all.dead), grouped(all.consumers), grouped(all.filtered),
            grouped(all.undecided)});
     filters += filter_line(group, "Filter of " + group.name);
     if (group.policy.kind == group_kind::offsets)
-      kafka_groups.push_back(group.name);
+      kafka_groups.push_back(name);
   }
   const auto notes =
       filters + (kafka_groups.empty()
@@ -238,9 +241,12 @@ status describe(context& c, const group_settings& s) {
   const auto kafka = describe_kafka_group(cluster, s.topic, group);
   const auto queue =
       c.json_wanted || s.group != amqp::queue_group ? "" : queue_text(cluster, s.topic);
-  answer(c, group_json(s.topic, group, kafka),
-         (queue.empty() ? "Group " + group.name + " of topic " + s.topic : "Queue " + queue) +
-             ":\n" + paragraph(policy_text(group.policy) + ".") + filter_line(group, "Filter") +
+  const auto id = kafka_id_of(cluster, s.topic, group.name);
+  answer(c, group_json(s.topic, group, kafka, id),
+         (queue.empty() ? "Group " + group_text(group.name, id) + " of topic " + s.topic
+                        : "Queue " + queue) +
+             ":\n" + (id.empty() ? "" : "Name in grants and metrics: " + group.name + "\n") +
+             paragraph(policy_text(group.policy) + ".") + filter_line(group, "Filter") +
              (kafka ? kafka_group_text(*kafka) : partitions_text(group)) +
              undelivered_text(sum_of(group)) + unread_text(s.topic, group));
   return status::done;
@@ -331,7 +337,7 @@ status remove(context& c, const group_settings& s) {
 
 void add_names(command_spec& command, context& c, group_settings& s) {
   add_topic_argument(command, c, s.topic, "The topic")->required();
-  command.add_option("GROUP", s.group, "The group")->required()->check(name_of_something());
+  add_group_argument(command, c, "GROUP", s.group, "The group")->required();
 }
 
 void add_set_command(command_spec& group, context& c, const std::shared_ptr<group_settings>& s) {

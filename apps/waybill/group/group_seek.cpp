@@ -2,6 +2,7 @@
 // unread messages it would skip; these can be brought back for a while. This file also sets the
 // place at which a new group begins.
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/group_names.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
@@ -161,7 +162,7 @@ void add_seek_command(command_spec& group, context& c) {
   auto* command =
       group.add_subcommand("seek", "Reset a group's offsets, to replay or skip messages");
   add_topic_argument(*command, c, s->topic, "The topic")->required();
-  command->add_option("GROUP", s->group, "The group")->required()->check(name_of_something());
+  add_group_argument(*command, c, "GROUP", s->group, "The group")->required();
   add_arguments(*command, seek_arguments(*s));
   command->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
   command->footer(seek_explanation);

@@ -72,6 +72,9 @@ WAYBILL_TABLE(
         WAYBILL_JSON(queue, "queue", "The topic's AMQP queue, if that has another name")
             .or_absent(),
         WAYBILL_JSON(vhost, "vhost", "The virtual host of that queue").or_absent(),
+        WAYBILL_JSON(kafka_id, "kafka_id",
+                     "The group id that Kafka's clients use, if it is not the group's name")
+            .or_absent(),
     });
 WAYBILL_TABLE(partition_backlog, "", "",
               {WAYBILL_JSON(group, "*"), WAYBILL_JSON(out_per_s, "out_per_s")});
@@ -116,7 +119,10 @@ WAYBILL_TABLE(alarm_row, "AlarmRow",
                WAYBILL_JSON(queue, "queue",
                             "The AMQP queue, if the subject's topic has another name")
                    .or_absent(),
-               WAYBILL_JSON(vhost, "vhost", "That queue's virtual host").or_absent()});
+               WAYBILL_JSON(vhost, "vhost", "That queue's virtual host").or_absent(),
+               WAYBILL_JSON(kafka_id, "kafka_id",
+                            "Kafka's id of the subject's group, if that is not its name")
+                   .or_absent()});
 WAYBILL_TABLE(disk_space, "", "",
               {
                   WAYBILL_JSON(bytes, "bytes"),
@@ -186,6 +192,11 @@ WAYBILL_TABLE(
         WAYBILL_JSON(address, "address", "Likewise").or_null(),
         WAYBILL_JSON(queue, "queue", "The AMQP queue, if its topic has another name").or_absent(),
         WAYBILL_JSON(vhost, "vhost", "That queue's virtual host").or_absent(),
+        WAYBILL_JSON(kafka_id, "kafka_id",
+                     "The group id that Kafka's clients use, if it is not the group's name")
+            .or_absent(),
+        WAYBILL_JSON(member, "member", "Kafka's member id, if it is not the consumer's name")
+            .or_absent(),
     });
 
 WAYBILL_TABLE(

@@ -56,6 +56,7 @@ struct group_row {
   staleness late;
   std::uint64_t filtered = 0, rolled_back = 0;
   std::string queue{}, vhost{}; ///< as in `topic_info`
+  std::string kafka_id{};
 };
 WAYBILL_HAS_TABLE(group_row);
 struct partition_backlog {
@@ -92,6 +93,7 @@ struct alarm_row {
   admin::node_alarm alarm;
   bool stale = false;
   std::string queue{}, vhost{}; ///< as in `topic_info`
+  std::string kafka_id{};
 };
 WAYBILL_HAS_TABLE(alarm_row);
 struct disk_space {
@@ -134,6 +136,7 @@ struct consumer_row {
   bool silent = false;
   std::optional<std::string_view> node{}, protocol{}, user{}, address{};
   std::string queue{}, vhost{}; ///< as in `topic_info`
+  std::string kafka_id{}, member{};
 };
 WAYBILL_HAS_TABLE(consumer_row);
 

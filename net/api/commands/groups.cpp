@@ -18,8 +18,10 @@ reply list_groups(call& c) {
   std::ranges::sort(all, {}, &group_info::name);
   const bool has_more = all.size() > c.limit();
   all.resize(std::min(all.size(), c.limit()));
-  auto page =
-      list_of(all, [&topic](const group_info& each) { return admin::group_json(topic, each); });
+  const admin::kafka_ids ids{c.depot(), topic, all};
+  auto page = list_of(all, [&](const group_info& each) {
+    return admin::group_json(topic, each, {}, ids.of(each.name));
+  });
   if (has_more)
     page["next"] = c.link_with({{"after", all.back().name}});
   return page;
@@ -28,7 +30,8 @@ reply list_groups(call& c) {
 reply describe_group(call& c) {
   const auto topic = c.name("topic");
   const auto group = admin::find_group(c.depot(), topic, c.name("group"));
-  return admin::group_json(topic, group, admin::describe_kafka_group(c.depot(), topic, group));
+  return admin::group_json(topic, group, admin::describe_kafka_group(c.depot(), topic, group),
+                           admin::kafka_id_of(c.depot(), topic, group.name));
 }
 
 reply explain_group(call& c) {

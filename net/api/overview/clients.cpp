@@ -21,6 +21,9 @@ json consumer_row(const glance& by, const cluster_consumer& consumer) {
                           each.prefetch, each.unacked, each.unacked_since, each.is_silent};
   if (const auto* const topic = by.picture()->find(each.topic))
     std::tie(row.queue, row.vhost) = by.queue_of(*topic);
+  row.kafka_id = by.kafka_id_of(each.group);
+  if (each.member_id != each.name)
+    row.member = each.member_id;
   if (each.subscriptions == 0)
     return json_of(row);
   row.node = consumer.node;
@@ -61,16 +64,19 @@ reply list_connections(call& c) {
 reply list_consumers(call& c) {
   const auto group = c.text("group") ? c.name("group") : "";
   glance by{c};
+  // The nodes match only names, and so would leave out the groups that match by their Kafka ids.
+  const bool matches_here = !by.pattern().empty() && by.fits_some_kafka_id();
   const auto parts = by.ask_nodes({.topic = {},
                                    .group = group,
                                    .about = group_wish::subject::consumers,
                                    .topic_name = c.text("topic").value_or(""),
-                                   .pattern = by.pattern()});
+                                   .pattern = matches_here ? "" : by.pattern()});
   // By topic, and `GROUP/NAME`, which is unique because a group's name has no slash.
   std::map<std::pair<std::string, std::string>, cluster_consumer> merged;
   for (const auto& [node, part] : parts)
     for (const auto& each : part->consumers) {
-      if (!by.may({need::kind::see_group, each.topic, each.group}))
+      if (!by.may({need::kind::see_group, each.topic, each.group}) ||
+          !(by.fits(each.topic) || by.fits_group(each.group) || by.fits(each.name)))
         continue;
       const auto [at, is_new] =
           merged.try_emplace({each.topic, each.group + "/" + each.name}, cluster_consumer{each});

@@ -1,6 +1,8 @@
 // Asks the frontend for the metrics, and checks what the request names.
 #include "net/api/overview/glance.hpp"
 
+#include "actors/figures/figures_board.hpp"
+#include "actors/figures/kafka_metrics.hpp"
 #include "config/placement.hpp"
 #include "net/admin/when.hpp"
 #include "net/api/overview/rows.hpp"
@@ -76,6 +78,22 @@ bool glance::fits(std::string_view name) const {
 bool glance::fits(const pictured_topic& topic) const {
   return fits(topic.topic->name) ||
          (!part_.empty() && queue_of(topic).first.find(part_) != std::string::npos);
+}
+
+bool glance::fits_group(const std::string& group) const {
+  if (fits(group))
+    return true;
+  const auto id = kafka_id_of(group);
+  return !id.empty() && fits(id);
+}
+
+bool glance::fits_some_kafka_id() const {
+  return std::ranges::any_of(node_.metrics.kafka->group_ids.all(),
+                             [this](const auto& each) { return fits(each.second); });
+}
+
+std::string glance::kafka_id_of(const std::string& group) const {
+  return node_.metrics.kafka->group_ids.find(group).value_or("");
 }
 
 std::pair<std::string, std::string> glance::queue_of(const pictured_topic& topic) const {

@@ -27,6 +27,12 @@ public:
   [[nodiscard]] bool fits(std::string_view name) const;
   /// Likewise for a topic. Without a `*`, its queue's name counts too.
   [[nodiscard]] bool fits(const pictured_topic& topic) const;
+  /// Likewise for a group, whose id in Kafka counts too.
+  [[nodiscard]] bool fits_group(const std::string& group) const;
+  /// Whether it takes the id of some group that has another name.
+  [[nodiscard]] bool fits_some_kafka_id() const;
+  /// The group id that Kafka's clients use; empty: it is the group's name, or is not known.
+  [[nodiscard]] std::string kafka_id_of(const std::string& group) const;
   /// The name and virtual host of a topic's AMQP queue, as in `topic_info`.
   [[nodiscard]] std::pair<std::string, std::string> queue_of(const pictured_topic& topic) const;
 

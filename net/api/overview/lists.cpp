@@ -66,7 +66,7 @@ listing groups_listed(const glance& by, const std::string& order, const group_ch
   listing all;
   for (const auto* topic : by.topics())
     for (const auto& group : topic->groups)
-      if (by.sees(*topic, group.name) && (by.fits(*topic) || by.fits(group.name)) &&
+      if (by.sees(*topic, group.name) && (by.fits(*topic) || by.fits_group(group.name)) &&
           takes(*topic, group))
         all.add({ranks_of(*topic, group)[which], topic->topic->name, 0, group.name},
                 [&by, topic, &group] { return group_row(by, *topic, group); });

@@ -138,7 +138,8 @@ json group_row(const glance& by, const pictured_topic& topic, const pictured_gro
                                   group.filtered,
                                   group.rolled_back,
                                   queue,
-                                  vhost});
+                                  vhost,
+                                  by.kafka_id_of(group.name)});
 }
 
 json partition_row(const glance& by, const pictured_topic& topic,
@@ -181,6 +182,9 @@ json alarm_row(const glance& by, const pictured_node& node, const alarm_report& 
   shown::alarm_row row{{waybill::to_model(alarm), node.node.name}, node.late.is_stale};
   if (const auto* const topic = by.picture()->find(admin::topic_in_subject(alarm.subject)))
     std::tie(row.queue, row.vhost) = by.queue_of(*topic);
+  constexpr std::string_view before_group = ", group ";
+  if (const auto at = alarm.subject.find(before_group); at != std::string::npos)
+    row.kafka_id = by.kafka_id_of(alarm.subject.substr(at + before_group.size()));
   return json_of(row);
 }
 

@@ -130,6 +130,7 @@ TEST_CASE("every administrative method has tables that fit the schema") {
                                  &peer_alarms_request::call,
                                  &can_stop_request::call,
                                  &list_group_members_request::call,
+                                 &list_kafka_ids_request::call,
                                  &list_users_request::call,
                                  &change_user_request::call,
                                  &check_password_request::call,

@@ -30,9 +30,15 @@ export const linkToGroup = ({
     ? linkTo("queue", { name: queue, vhost })
     : linkTo("group", { topic, group });
 
-/** `orders / billing`; an AMQP queue has only its name. */
-export const groupNameOf = (row: { topic: string; group: string; queue?: string; vhost?: string }) =>
-  row.queue !== undefined && row.group === "queue" ? nameOf(row) : `${nameOf(row)} / ${row.group}`;
+/** `orders / billing`, with the id that Kafka's clients use; an AMQP queue has only its name. */
+export const groupNameOf = (row: {
+  topic: string;
+  group: string;
+  queue?: string;
+  vhost?: string;
+  kafka_id?: string;
+}) =>
+  row.queue !== undefined && row.group === "queue" ? nameOf(row) : `${nameOf(row)} / ${row.kafka_id ?? row.group}`;
 
 export function useTopicCrumbs(topic: string) {
   const mayBeQueue = /^(amqp|waybill\.vhost)\./.test(topic);
@@ -247,7 +253,7 @@ export function SubjectLink({ alarm }: { alarm: Schema["AlarmRow"] }) {
   if (!topic) return null;
   if (alarm.alarm === "transaction-undecided" || alarm.alarm === "transaction-in-doubt")
     return <a href={linkTo("transactions", { topic })}>{topic}</a>;
-  const place = { topic, group: group ?? "", queue: alarm.queue, vhost: alarm.vhost };
+  const place = { ...alarm, topic, group: group ?? "" };
   const screen = !group ? "topic" : alarm.alarm.includes("letters") ? "letters" : "group";
   return (
     <a href={screen === "group" ? linkToGroup(place) : linkTo(screen, { topic, group })}>
