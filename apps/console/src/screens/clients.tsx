@@ -164,7 +164,7 @@ const consumerName: Column<Consumer> = {
   title: "Consumer",
   cell: (row) => (
     <>
-      {row.consumer ? <Foreign text={row.consumer} most={80} /> : <None>unnamed</None>}{" "}
+      {row.consumer ? <Foreign text={row.member ?? row.consumer} most={80} /> : <None>unnamed</None>}{" "}
       {row.subscriptions > 1 && <None>× {row.subscriptions}</None>}{" "}
       {row.silent && <span class="badge">not responding</span>}
     </>

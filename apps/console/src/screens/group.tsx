@@ -20,7 +20,7 @@ import {
 import { charts, History } from "../parts/history";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Pages, Table, type Column } from "../parts/table";
-import { Count, None } from "../parts/text";
+import { Count, Foreign, None } from "../parts/text";
 import { command } from "../text/foreign";
 import { GroupConsumers } from "./clients";
 import { Diagnosis } from "./diagnosis";
@@ -81,6 +81,11 @@ const OfKafka = ({ row, kafka }: { row: Row; kafka: Schema["KafkaGroup"] }) => (
         ...undecidedFigure(row),
       }}
     />
+    {row.kafka_id && (
+      <p class="quiet">
+        Its name in grants and metrics is <Foreign text={row.group} />.
+      </p>
+    )}
     <Diagnosis row={row} />
     <KafkaPartitions group={kafka} />
     <KafkaMembers group={kafka} />
@@ -145,7 +150,7 @@ export function Group({ topic, group }: Names) {
   );
   return (
     <Screen
-      title={group}
+      title={known.data?.items.find((row) => row.group === group)?.kafka_id ?? group}
       within={useTopicCrumbs(topic)}
       actions={
         <a class="button" href={linkTo("messages", { topic })}>
