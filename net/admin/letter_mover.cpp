@@ -181,7 +181,8 @@ std::vector<message_offset> letter_mover::next_page(std::uint32_t partition, off
             (!page.empty() && bytes + size > page_bytes) || hooks_.is_stopped())
           return false;
         hooks_.has_looked();
-        if (!s_.choice.matches(d, began_) || ((s_.again || s_.give_up) && d.transfer != "in-doubt"))
+        if (!s_.choice.matches(d, began_) || excepted_.contains({partition, d.offset}) ||
+            ((s_.again || s_.give_up) && d.transfer != "in-doubt"))
           return true;
         bytes += size;
         page.push_back(d.offset);

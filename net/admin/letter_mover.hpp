@@ -26,7 +26,7 @@ struct move_hooks {
 
 class letter_mover {
 public:
-  /// `depot` and `s` outlive the object.
+  /// `depot` and `s` outlive the object. @throws usage_error
   letter_mover(admin_api& depot, const letter_wish& s, letter_action what, move_hooks hooks)
       : depot_{depot}, s_{s}, what_{what}, hooks_{std::move(hooks)} {}
   /// Messages that die meanwhile are left for the next run. Otherwise a message that kills every
@@ -54,6 +54,7 @@ private:
   const letter_wish& s_;
   const letter_action what_;
   const move_hooks hooks_;
+  const std::set<letter_id> excepted_ = excepted_ids(s_);
   const wall_time began_ = this_moment();
   const clock::time_point start_ = clock::now();
   std::uint64_t paced_ = 0;

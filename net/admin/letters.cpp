@@ -21,16 +21,28 @@ std::optional<redrive_target> parse_redrive_target(std::string_view text) {
   return target;
 }
 
+static letter_id checked_letter_id(const letter_wish& s, const std::string& text) {
+  const auto id = parse_letter_id(text, s.topic);
+  if (!id)
+    throw usage_error{"`" + text + "` is not a message id of topic " + s.topic +
+                      ": use TOPIC/PARTITION/OFFSET or PARTITION/OFFSET."};
+  return *id;
+}
+
 std::vector<letter_id> chosen_ids(const letter_wish& s) {
+  const auto excepted = excepted_ids(s);
   std::vector<letter_id> chosen;
-  for (const auto& text : s.ids) {
-    const auto id = parse_letter_id(text, s.topic);
-    if (!id)
-      throw usage_error{"`" + text + "` is not a message id of topic " + s.topic +
-                        ": use TOPIC/PARTITION/OFFSET or PARTITION/OFFSET."};
-    chosen.push_back(*id);
-  }
+  for (const auto& text : s.ids)
+    if (const auto id = checked_letter_id(s, text); !excepted.contains(id))
+      chosen.push_back(id);
   return chosen;
+}
+
+std::set<letter_id> excepted_ids(const letter_wish& s) {
+  std::set<letter_id> excepted;
+  for (const auto& text : s.except)
+    excepted.insert(checked_letter_id(s, text));
+  return excepted;
 }
 
 std::optional<dead_letter_info> find_letter(admin_api& depot, const letter_wish& s,

@@ -6,6 +6,8 @@
 #include "net/admin/message_json.hpp"
 #include "net/admin/operation.hpp"
 
+#include <set>
+
 namespace waybill::admin {
 
 /// `TOPIC` or `TOPIC/PARTITION`.
@@ -24,12 +26,15 @@ struct letter_wish {
   std::optional<redrive_target> to{};  ///< elsewhere than to the group
   std::optional<std::uint64_t> rate{}; ///< messages a second
   disposal how = disposal::to_trash;   ///< of a purge
+  std::vector<std::string> except{};   ///< ids that are left out, however they were chosen
 
   /// Ids, `all` or conditions: exactly one of the three.
   [[nodiscard]] bool chooses_once() const { return all + !ids.empty() + choice.is_set() == 1; }
 };
-/// @throws usage_error
+/// Without those of `except`. @throws usage_error
 [[nodiscard]] std::vector<letter_id> chosen_ids(const letter_wish& s);
+/// @throws usage_error
+[[nodiscard]] std::set<letter_id> excepted_ids(const letter_wish& s);
 
 enum class with_bodies : std::uint8_t { no, yes };
 [[nodiscard]] std::optional<dead_letter_info> find_letter(admin_api& depot, const letter_wish& s,

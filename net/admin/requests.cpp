@@ -315,7 +315,12 @@ argument_list list_letters_arguments(letter_wish& r) {
              argument{"ids", value_type::text, "TOPIC/PARTITION/OFFSET or PARTITION/OFFSET", &r.ids}
                  .list(letter_ids_max)
                  .not_empty()
-                 .as_option("ID")} +
+                 .as_option("ID"),
+             argument{"except", value_type::text, "Leave out the dead letter with this id",
+                      &r.except}
+                 .list(letter_ids_max)
+                 .not_empty()
+                 .as_option("--except", "ID")} +
          letter_filter_arguments(r.choice);
 }
 

@@ -2,6 +2,7 @@
 #include "apps/waybill/dlq/letter_moves.hpp"
 
 #include "apps/waybill/command.hpp"
+#include "apps/waybill/common/group_names.hpp"
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/signals.hpp"
@@ -54,13 +55,16 @@ void tell_since(context& c, const letter_choice& choice) {
 void for_each_letter(client& depot, const settings& s, bool with_bodies,
                      const std::function<bool(const dead_letter_info&)>& each) {
   const auto began = this_moment();
+  const auto excepted = excepted_ids(s);
   bool goes_on = true;
   for (const auto& p : depot.describe_topic(s.topic).partitions) {
     if (!goes_on)
       return;
     depot.list_dead_letters(s.topic, s.group, p.number, message_offset{0},
                             with_bodies || s.choice.wants_bodies(), [&](const dead_letter_info& d) {
-                              return goes_on = !s.choice.matches(d, began) || each(d);
+                              return goes_on = !s.choice.matches(d, began) ||
+                                               excepted.contains({d.partition, d.offset}) ||
+                                               each(d);
                             });
   }
 }
@@ -209,9 +213,9 @@ status purge(context& c, const settings& s) {
   client depot = c.connect();
   tell_since(c, s.choice);
   must_exist(depot, s);
-  const auto what = s.all           ? "All dead letters"
-                    : s.ids.empty() ? "The selected dead letters (--dry-run lists them)"
-                                    : counted(s.ids.size(), "dead letter");
+  const auto what = s.all && s.except.empty() ? "All dead letters"
+                    : s.ids.empty()           ? "The selected dead letters (--dry-run lists them)"
+                                              : counted(chosen_ids(s).size(), "dead letter");
   if (!s.yes && !s.dry_run &&
       !confirmed_by_user(what + " of group " + s.group + " of topic " + s.topic + " " +
                          fate_text(depot, s.topic, s.how) + "."))
@@ -233,10 +237,10 @@ command_spec* add(command_spec& dlq, context& c, const std::string& name, const 
                   settings& s) {
   auto* command = dlq.add_subcommand(name, about);
   add_topic_argument(*command, c, s.topic, "The topic")->required();
-  command->add_option("-g,--group", s.group, "The group that the dead letters belong to")
+  add_group_argument(*command, c, "-g,--group", s.group,
+                     "The group that the dead letters belong to")
       ->type_name("GROUP")
-      ->required()
-      ->check(name_of_something());
+      ->required();
   return command;
 }
 

@@ -95,7 +95,7 @@ private:
 
   void add(const dead_letter_info& d) {
     ++looked_at_;
-    if (!s_.choice.matches(d, now_))
+    if (!s_.choice.matches(d, now_) || excepted_.contains({d.partition, d.offset}))
       return;
     items_.push_back(without_hidden(
         c_, (with_bodies_ ? admin::whole_letter_json : admin::letter_json)(s_.topic, d)));
@@ -104,6 +104,7 @@ private:
 
   const call& c_;
   const admin::letter_wish s_;
+  const std::set<admin::letter_id> excepted_ = admin::excepted_ids(s_);
   const bool with_bodies_ = is_on(c_, "bodies");
   const bool reads_bodies_ = with_bodies_ || s_.choice.filter;
   const std::size_t limit_ = c_.limit();
@@ -178,7 +179,7 @@ reply start_moving(jobs& work, const call& c, letter_action what) {
     static_cast<void>(c.depot().describe_topic(s.to->topic));
   constexpr std::array kinds{"redrive", "release", "purge"};
   job_title title{kinds[static_cast<std::size_t>(what)], s.topic + "/" + s.group, s.dry_run};
-  if (!s.ids.empty() || (s.all && !s.again && !s.give_up))
+  if (s.except.empty() && (!s.ids.empty() || (s.all && !s.again && !s.give_up)))
     title.total = s.all ? held : s.ids.size();
   return work.start(c, std::move(title), [s, what](job& j, admin_api& depot) {
     return move_letters(j, depot, s, what);

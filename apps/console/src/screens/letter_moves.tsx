@@ -33,8 +33,8 @@ interface Props {
 const redrive = ({ topic, group }: Names, body: Parameters<typeof send<"post", `${typeof list}/redrive`>>[3]) =>
   send("post", `${list}/redrive`, { topic, group }, body);
 
-/** What is listed or saved: the ticked dead letters, or else all that pass the filter. */
-const queryOf = ({ filter, ids }: Selection) => (ids.length > 0 ? { ids } : filter);
+/** What is listed or saved: the ticked dead letters, or else all that pass the filter and are not unticked. */
+const queryOf = ({ filter, except, ids }: Selection) => (ids.length > 0 ? { ids } : { ...filter, except });
 
 /** Dead letters that come later must not find the selection still there. */
 function started(job: Schema["Job"]): void {
@@ -92,8 +92,9 @@ function redriveCommand({ place: { topic, group }, selection }: Props, rate?: st
 }
 
 /** Shows the filter that is in effect, which may differ from what has been typed into the form since. */
-function Selected({ selection: { ids, filter }, place: { topic } }: Props) {
-  if (ids.length > 0) return <p class="id">{ids.map((id) => `${topic}/${id}`).join(", ")}</p>;
+function Selected({ selection: { ids, filter, except }, place: { topic } }: Props) {
+  const named = (some: string[]) => some.map((id) => `${topic}/${id}`).join(", ");
+  if (ids.length > 0) return <p class="id">{named(ids)}</p>;
   return (
     <>
       {isFiltered(filter) ? (
@@ -111,6 +112,11 @@ function Selected({ selection: { ids, filter }, place: { topic } }: Props) {
       ) : (
         <p>
           <strong>These are all dead letters of the group.</strong>
+        </p>
+      )}
+      {except.length > 0 && (
+        <p>
+          Except for <span class="id">{named(except)}</span>.
         </p>
       )}
       <p>This includes matching dead letters that have arrived since the list was loaded.</p>

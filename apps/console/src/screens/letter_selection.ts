@@ -13,7 +13,9 @@ export interface Selection {
   filter: LetterFilter;
   /** Every dead letter that passes the filter is selected. */
   all: boolean;
-  /** Otherwise these are, as PARTITION/OFFSET. */
+  /** But not these, as PARTITION/OFFSET. */
+  except: string[];
+  /** Otherwise these are. */
   ids: string[];
 }
 
@@ -31,25 +33,32 @@ export function useSelection(): Selection {
     filter: condition,
     pattern: patterns.length > 0 ? patterns : undefined,
   } as LetterFilter;
-  return { filter, all: select === "all" && ids.length === 0, ids };
+  const all = select === "all" && ids.length === 0;
+  return { filter, all, except: all ? searchParams.getAll("except") : [], ids };
 }
 
 export const isFiltered = (filter: LetterFilter) => Object.values(filter).some(Boolean);
 export const shortId = (id: string) => id.slice(id.indexOf("/") + 1);
 
 /** The changes to the address that select nothing. */
-export const unselected = { select: null, id: null };
+export const unselected = { select: null, id: null, except: null };
 
 export const selectAll = (all: boolean) => change({ ...unselected, select: all ? "all" : null });
 export const selectIds = (ids: string[]) => change({ ...unselected, id: ids });
+export const selectAllExcept = (ids: string[]) => change({ except: ids });
 
 /** Lists and selects the dead letters with these reasons. Without a reason it lists all, and selects none. */
 export const selectPatterns = (patterns: string[]) =>
-  change({ ...unselected, pattern: patterns, shape: null, select: patterns.length > 0 ? "all" : null, after: null });
+  change({
+    ...(patterns.length > 0 ? { select: "all", id: null } : unselected),
+    pattern: patterns,
+    shape: null,
+    after: null,
+  });
 
 /** What a job is sent. An empty selection has no such form. */
-export function requestOf({ filter, all, ids }: Selection) {
+export function requestOf({ filter, all, except, ids }: Selection) {
   if (ids.length > 0) return { ids };
   if (!all) return undefined;
-  return isFiltered(filter) ? filter : { all: true };
+  return { ...(isFiltered(filter) ? filter : { all: true }), except: except.length > 0 ? except : undefined };
 }

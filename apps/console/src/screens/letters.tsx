@@ -22,6 +22,7 @@ import {
   isFiltered,
   letterList,
   selectAll,
+  selectAllExcept,
   selectIds,
   selectPatterns,
   shortId,
@@ -155,15 +156,24 @@ function countOf(
   return sum(chosen.map((row) => row.letters));
 }
 
-function letterColumns(place: Names, ticked: string[]): Column<Letter>[] {
+/** A selection of which `rows` is the whole list. Changed by hand, it then takes in none that arrive later. */
+function byIds(selection: Selection, rows: Letter[]): Selection {
+  if (!selection.all) return selection;
+  const ids = rows.map((row) => shortId(row.id)).filter((id) => !selection.except.includes(id));
+  return { ...selection, all: false, except: [], ids };
+}
+
+function letterColumns(place: Names, { all, except, ids }: Selection): Column<Letter>[] {
   const message = (row: Letter) => (
     <>
       <input
         type="checkbox"
         class="tick"
         aria-label={`Select ${row.id}`}
-        checked={ticked.includes(shortId(row.id))}
-        onChange={() => selectIds(toggled(ticked, shortId(row.id)))}
+        checked={all ? !except.includes(shortId(row.id)) : ids.includes(shortId(row.id))}
+        onChange={() =>
+          all ? selectAllExcept(toggled(except, shortId(row.id))) : selectIds(toggled(ids, shortId(row.id)))
+        }
       />
       <MessageLink id={row.id} /> <Doubted place={place} letter={row} />
     </>
@@ -192,11 +202,18 @@ interface ListedProps {
 
 function Listed({ place, selection, reasons, round, moved }: ListedProps) {
   const { topic, group } = place;
-  const { filter, all, ids } = selection;
+  const { filter, all, except, ids } = selection;
+  const { after } = useQuery();
   // Not watched: a look at this list clears the alarm dead-letters-growing, and only a person's look should.
-  const known = useAsked(at(letterList, { topic, group, ...filter, limit: 25, after: useQuery().after }), { round });
+  const known = useAsked(at(letterList, { topic, group, ...filter, limit: 25, after }), { round });
   const matching = countOf(filter, reasons);
-  const count = all ? matching : ids.length;
+  // An unticked one counts only while it is a dead letter and passes the filter.
+  const unticked = useAsked(
+    except.length > 0 ? at(letterList, { topic, group, ...filter, ids: except, limit: 1000 }) : undefined,
+    { round },
+  ).data;
+  const spared = unticked && !unticked.next ? unticked.items.length : except.length;
+  const count = all ? matching && Math.max(matching - spared, 0) : ids.length;
   const aside = known.at && (
     <>
       <None>
@@ -212,14 +229,15 @@ function Listed({ place, selection, reasons, round, moved }: ListedProps) {
           <input
             type="checkbox"
             class="tick"
-            checked={all}
-            indeterminate={ids.length > 0}
+            checked={all && except.length === 0}
+            indeterminate={ids.length + except.length > 0}
             onChange={() => selectAll(!all && ids.length === 0)}
           />
           Select all {matching !== undefined && number(matching)} {isFiltered(filter) && "matching"}
         </label>
         <strong class="apart" role="status">
           {count === undefined ? "All matching" : count === 0 ? "None" : number(count)} selected
+          {count === undefined && spared > 0 && `, except for ${number(spared)}`}
         </strong>
       </div>
       <LetterMoves {...{ place, selection, count, moved }} />
@@ -227,7 +245,7 @@ function Listed({ place, selection, reasons, round, moved }: ListedProps) {
         {({ items, next }) => (
           <Table
             caption="Dead letters"
-            columns={letterColumns(place, all ? items.map((each) => shortId(each.id)) : ids)}
+            columns={letterColumns(place, after || next ? selection : byIds(selection, items))}
             rows={items}
             keyOf={(row) => row.id}
             empty={next ? <Empty>No match so far. The search continues on the next page.</Empty> : <NoMatch />}
@@ -249,7 +267,10 @@ export function Letters(place: Names) {
   const row = useLive(at("/v1/groups", { topic, group })).data?.items[0];
   const clear = isFiltered(selection.filter) && <a href={linkTo("letters", { topic, group })}>Clear the filter</a>;
   return (
-    <Screen title="Dead letters" within={[...useTopicCrumbs(topic), [group, linkTo("group", { topic, group })]]}>
+    <Screen
+      title="Dead letters"
+      within={[...useTopicCrumbs(topic), [row?.kafka_id ?? group, linkTo("group", { topic, group })]]}
+    >
       <Missing of={reasons.data} />
       {row && (
         <Facts
