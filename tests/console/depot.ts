@@ -83,6 +83,16 @@ export class Depot {
     if (this.process) await once(this.process, "exit");
   }
 
+  /** Ends a node that is alone with this signal, and starts it again. */
+  async restart(signal: NodeJS.Signals): Promise<this> {
+    assert.ok(this.process);
+    const ended = once(this.process, "exit");
+    this.signal(signal);
+    await ended;
+    this.start("waybilld", this.process.spawnargs.slice(1)).stdout?.resume();
+    return this.ready();
+  }
+
   private async ready(): Promise<this> {
     for (const origin of this.consoles.values())
       await until(`${origin} is ready`, async () => (await fetch(`${origin}/health/ready`)).ok);
