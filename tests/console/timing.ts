@@ -42,7 +42,8 @@ await run(async () => {
   const page = await newPage(await launch());
   const tools = await page.context().newCDPSession(page);
   const late = [];
-  for (const [screen, link] of screensOf(sample)) {
+  // One letter is in nearly every name, so this search has the most to sort.
+  for (const [screen, link] of [...screensOf(sample), ["search names", "/search?q=o"]] as const) {
     const times = [];
     while (times.length < runs) {
       await page.goto("about:blank");
