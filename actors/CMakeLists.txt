@@ -47,6 +47,7 @@ add_library(waybill_rules STATIC
   rules/delivery/space_planner.cpp rules/delivery/trash_list.cpp
   rules/serving/fetch_history.cpp rules/serving/group_purges.cpp
   rules/serving/trash_handler.cpp rules/serving/trash_reader.cpp
+  rules/serving/known_discards.cpp
   rules/replication/upgrade.cpp rules/replication/deleted_topics.cpp
   rules/delivery/dispatch_suspects.cpp rules/delivery/dispatch_applied.cpp rules/delivery/dispatch_transactions.cpp
   rules/delivery/groups_transactions.cpp rules/delivery/home_table.cpp rules/delivery/part_table.cpp
@@ -146,7 +147,7 @@ waybill_units(waybill_rules
   COLD control "/alarms/|/(chain_walk|damage|diagnosis|lost_list|message_filter|story|story_tra[a-z]+|[a-z]+_view)[.]"
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
-  COLD control "/(idle_readers|sibling_groups|space_planner|trash_reader)[.]|/access/(logins|users)"
+  COLD control "/(idle_readers|known_discards|sibling_groups|space_planner|trash_reader)[.]|/access/(logins|users)"
   HOT serving "/(access|replication|serving)/"
   HOT delivery .)
 waybill_units(waybill_metadata_rules HOT all .)

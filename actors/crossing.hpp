@@ -101,7 +101,8 @@
   X(browse_wish, 11)                                                                               \
   X(outcome_range, 2)                                                                              \
   X(filter_error, 2)                                                                               \
-  X(browsed_messages, 12)                                                                          \
+  X(discarded_range, 3)                                                                            \
+  X(browsed_messages, 13, 12)                                                                      \
   /* growth and compaction */                                                                      \
   X(parent_request, 3)                                                                             \
   X(inherited_group, 2)                                                                            \
@@ -116,9 +117,10 @@
   X(trash_entry, 11)                                                                               \
   X(ended_item, 6)                                                                                 \
   X(partition_contents, 4)                                                                         \
-  X(trash_request, 8)                                                                              \
+  X(trash_request, 9, 8)                                                                           \
   X(history_view, 4)                                                                               \
-  X(trash_result, 11, 8)                                                                           \
+  X(trash_prospect, 7)                                                                             \
+  X(trash_result, 12, 8)                                                                           \
   /* backups */                                                                                    \
   X(log_point, 3)                                                                                  \
   X(log_slice, 5)                                                                                  \

@@ -1312,6 +1312,7 @@ struct NodeEdges {
   since @2 :Int64;                # its start
   gateways @3 :List(GatewayCounts);
   dropped @4 :List(DropCount);
+  restored @5 :List(DropCount);   # from the trash through this node, whichever node had dropped them
 }
 
 struct GatewayCounts {
@@ -1648,9 +1649,17 @@ struct BrowseOutcome {
       unknown @11 :List(Range);   # prepared, and the outcome is not remembered any more
       filterErrors @12 :List(FilterError);  # ascending
       entries @13 :List(Position);  # the entry of each chunk
+      discarded @14 :List(Discarded);  # of what was looked at
     }
     error @8 :Error;
   }
+}
+
+struct Discarded {
+  # Messages that a group has lost unacknowledged, as far as the leader remembers.
+  group @0 :Text;                 # empty: no group had them
+  cause @1 :Text;                 # as in TrashItem, or dead-letter
+  messages @2 :List(Range);
 }
 
 struct FilterError {
@@ -1796,9 +1805,23 @@ struct TrashOutcome {
       missing @1 :List(UnlistedPartition);  # whose items are not known now
       cut @2 :Bool;                         # only the newest 10,000 are listed
       unclaimed @3 :List(UnclaimedBacklog);
+      outlook @5 :TrashOutlook;
     }
     error @4 :Error;
   }
+}
+
+struct TrashOutlook {
+  # What the trash would do with a topic, or with a part of it, that was discarded now.
+  known @0 :Bool;                 # false: there is no such topic, or the list is of all topics
+  keepMs @1 :Int64;               # in effect; 0: the topic has no trash
+  keepsEmptyGroups @2 :Bool;      # false until an upgrade from release 0.3.0 is finalized
+  counted @3 :Bool;               # every leader has answered; else what follows is a part
+  messages @4 :UInt64;            # that the deleted topic would be listed with
+  deadLetters @5 :UInt64;
+  empty @6 :Bool;                 # it has neither, no trash and no history
+  tooLarge @7 :Bool;              # the whole topic exceeds trash.bytes-max
+  shortNode @8 :Text;             # a leader's node that is short of disk space
 }
 
 struct TrashItem {

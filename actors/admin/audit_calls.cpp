@@ -141,6 +141,10 @@ void browse_partition(const model::browse_request& request, const std::string& f
     std::erase_if(page.groups, [&](const group_standing& each) {
       return !reply.caller().may({need::kind::see_group, request.topic, each.group});
     });
+    std::erase_if(page.discarded, [&](const model::browsed_discard& each) {
+      return !each.group.empty() &&
+             !reply.caller().may({need::kind::see_group, request.topic, each.group});
+    });
     reply.send(std::move(page));
   };
   reply.with_leader(request.topic, request.partition,

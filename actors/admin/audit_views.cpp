@@ -291,6 +291,10 @@ model::browsed_batches to_model(const browsed_ptr& from) {
   for (const auto& [offset, reason] : from->filter_errors)
     page.filter_errors.push_back({offset, reason});
   page.entries = from->entries;
+  for (const auto& [group, cause, messages] : from->discarded)
+    page.discarded.push_back(
+        {group, std::string{cause == discard_cause::none ? "dead-letter" : cause_name(cause)},
+         messages});
   page.batches.reserve(from->found.size());
   for (const auto& each : from->found) {
     page.batches.push_back({.partition = each.partition,

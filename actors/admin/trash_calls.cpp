@@ -1,8 +1,12 @@
 // The calls that list, restore and empty the trash. The partition supervisor knows the deleted
 // topics, and the leaders know all other items.
+#include "actors/admin/descriptions.hpp"
 #include "actors/admin/exchange.hpp"
 #include "actors/admin/trash_publisher.hpp"
+#include "actors/figures/edge_counters.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/actor_hosts.hpp"
+#include "storage/amqp/names.hpp"
 
 namespace waybill {
 
@@ -51,6 +55,8 @@ void gather_trash(const admin_exchange& exchange, const topic_list& topics,
                    !exchange.caller().may({need::kind::see_group, topic->name, each.group});
           });
         }
+        if (found && found->prospect)
+          all->prospects.emplace_back(topic->partitions[number].node, *found->prospect);
         count_one({});
       };
       if (const auto& partition = topic->partitions[number]; partition.leader)
@@ -74,9 +80,18 @@ call_terms listing_trash(const Request& request, const admin_caller& /*caller*/)
 }
 
 void serve(const model::list_trash_request& request, const admin_reply<trash_listing>& reply) {
-  with_topics_named(reply, request.topic, [reply](const topic_list& topics) {
-    gather_trash(reply, topics, {}, memory_answer_timeout,
-                 [reply](const trash_contents& all) { reply.send(to_model(all)); });
+  with_topics_named(reply, request.topic, [&request, reply](const topic_list& topics) {
+    topic_ptr present;
+    for (const auto& each : topics)
+      if (!each->deletion && each->name == request.topic)
+        present = each;
+    gather_trash(reply, topics, {.wants_prospect = present != nullptr}, memory_answer_timeout,
+                 [reply, present](const trash_contents& all) {
+                   auto listing = to_model(all);
+                   if (present)
+                     listing.outlook = outlook_of(*present, all, reply.node());
+                   reply.send(std::move(listing));
+                 });
   });
 }
 
@@ -142,14 +157,49 @@ call_terms terms(const model::undelete_topic_request& request, const admin_calle
   return request.dry_run ? unlogged(made) : made;
 }
 
-void serve(const model::undelete_topic_request& request, const admin_reply<resolved_ptr>& reply) {
+/// As `drop_counter` has counted its deletion: a message once for each group that needs it.
+void count_restored_topic(const node_context& node, const topic_deletion& deletion,
+                          const topic_details& topic) {
+  std::uint64_t messages = 0;
+  bool has_groups = false, is_queue = false;
+  for (const auto& partition : topic.partitions)
+    for (const auto& each : partition.groups) {
+      messages += each.ready + each.leased + each.delayed + each.undecided + each.dead_held;
+      has_groups = true;
+      is_queue = is_queue || each.group == amqp::queue_group;
+    }
+  node.figures->edges->count_restored(is_queue ? drop_reason::queue_deleted
+                                               : drop_reason::topic_deleted,
+                                      deletion.at, has_groups ? messages : deletion.messages);
+}
+
+/// @param before the topic as it is in the trash; empty: nothing is to be counted
+void undelete(const model::undelete_topic_request& request, const admin_reply<resolved_ptr>& reply,
+              std::vector<topic_details> before) {
   reply.await<topic_ptr>(
       reply.change(atom::trash_v,
                    deleted_topic_request{deleted_topic_request::kind::restore, request.topic,
                                          request.id, request.to, request.dry_run}),
-      [reply](const topic_ptr& found) {
+      [reply, before = std::move(before)](const topic_ptr& found) {
+        if (!before.empty() && found->deletion)
+          count_restored_topic(reply.node(), *found->deletion, before.front());
         reply.send(resolved(*found, reply.session().self->node()));
       });
+}
+
+/// Its groups are counted first, because afterwards its leaders are restarting.
+void serve(const model::undelete_topic_request& request, const admin_reply<resolved_ptr>& reply) {
+  if (request.dry_run)
+    return undelete(request, reply, {});
+  with_topics_named(reply, request.topic, [&request, reply](const topic_list& topics) {
+    std::vector<const topic_view*> meant;
+    for (const auto& each : topics)
+      if (each->deletion && each->id == request.id)
+        meant.push_back(each.get());
+    describe_topics(reply, meant, [&request, reply](std::vector<topic_details> before) {
+      undelete(request, reply, std::move(before));
+    });
+  });
 }
 
 // ---- Restoring an item --------------------------------------------------------------------------
@@ -206,6 +256,8 @@ void restore_in_place(const model::restore_item_request& request, const trash_en
   reply.await<trash_result>(
       reply.request(leader, atom::trash_v, restoring),
       [&request, item, reply](const trash_result& step) {
+        if (!request.how.dry_run)
+          count_restored(reply.node(), item, step.restored);
         // The leader reports only their sum, so the split is exact only if one step does it all.
         const bool are_appended = item.cause == discard_cause::time_to_live ||
                                   item.cause == discard_cause::length_limit ||

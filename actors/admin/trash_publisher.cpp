@@ -1,12 +1,15 @@
 // Reads the page, sends its batches one after the other, and releases those that were confirmed.
 #include "actors/admin/trash_publisher.hpp"
 
+#include "actors/figures/edge_counters.hpp"
+#include "actors/figures/figures_board.hpp"
 #include "actors/partition/actor_hosts.hpp"
 #include "actors/rules/delivery/redriven_batch.hpp"
 #include "actors/rules/delivery/transfers.hpp"
 #include "actors/session/intercepted_request.hpp"
 #include "storage/model/compaction.hpp"
 #include "storage/model/request_names.hpp"
+#include "storage/model/stream_groups.hpp"
 
 #include <deque>
 #include <map>
@@ -138,6 +141,7 @@ private:
     if (std::exchange(is_releasing_, true))
       return;
     done_.done.messages = confirmed_.size();
+    count_restored(*args_.node, args_.item, confirmed_.size());
     session_answer outcome = admin_answer{model::erased_answer<model::restore_item_request>(done_)};
     if (why)
       outcome = *why;
@@ -172,6 +176,47 @@ static courier_actor::behavior_type
 trash_publisher(courier_actor::stateful_pointer<state_holder<trash_publisher_state>> self,
                 trash_publisher_args args) {
   return self->state.held.emplace(self, std::move(args)).start();
+}
+
+namespace {
+
+/// As `drop_counter` and the calls about dead letters have counted them; none: they have not.
+std::optional<drop_reason> drop_reason_of(discard_cause cause) {
+  switch (cause) {
+  case discard_cause::seek:
+  case discard_cause::start_at_end:
+  case discard_cause::unfetched_commit:
+    return drop_reason::skipped;
+  case discard_cause::purge:
+    return drop_reason::purged;
+  case discard_cause::dead_letter_purge:
+    return drop_reason::dead_letters_purged;
+  case discard_cause::delete_records:
+  case discard_cause::retention:
+    return drop_reason::retention;
+  case discard_cause::group_deleted:
+    return drop_reason::group_deleted;
+  case discard_cause::group_expired:
+    return drop_reason::group_expired;
+  case discard_cause::time_to_live:
+    return drop_reason::expired;
+  case discard_cause::length_limit:
+    return drop_reason::overflow;
+  case discard_cause::rejected:
+    return drop_reason::rejected;
+  case discard_cause::none:
+  case discard_cause::filter:
+  case discard_cause::unverified_commit:
+    break;
+  }
+  return std::nullopt;
+}
+
+} // namespace
+
+void count_restored(const node_context& node, const trash_entry& item, std::uint64_t messages) {
+  if (const auto why = drop_reason_of(item.cause); why && !amqp::is_stream_group(item.group))
+    node.figures->edges->count_restored(*why, item.discarded, messages);
 }
 
 void publish_from_trash(caf::actor_system& system, trash_publisher_args args) {

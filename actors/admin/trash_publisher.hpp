@@ -26,4 +26,7 @@ struct trash_publisher_args {
 /// Starts an actor that ends with its answer.
 void publish_from_trash(caf::actor_system& system, trash_publisher_args args);
 
+/// Tells the node's edge counts that so many of the item's messages are no longer dropped.
+void count_restored(const node_context& node, const trash_entry& item, std::uint64_t messages);
+
 } // namespace waybill

@@ -1,7 +1,11 @@
 // The trash of deleted topics and of partitions, as one list of items.
 #include "actors/admin/views.hpp"
 
+#include "actors/context.hpp"
+#include "actors/rules/cluster_version.hpp"
+
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 namespace waybill {
@@ -75,6 +79,29 @@ trash_listing to_model(const trash_contents& from) {
     else if (each.unclaimed > 0)
       found.unclaimed.push_back({each.topic, each.partition, each.unclaimed});
   return found;
+}
+
+trash_outlook outlook_of(const topic_view& topic, const trash_contents& from,
+                         const node_context& node) {
+  trash_outlook all{.is_known = true,
+                    .keep = topic.retention.trash.value_or(node.bounds.trash.keep),
+                    .keeps_empty_groups = node.has_version(cluster_version_0_4),
+                    .is_counted = from.prospects.size() == topic.partitions.size()};
+  all.is_empty = all.is_counted;
+  std::map<std::string_view, std::uint64_t> bytes_by_node;
+  for (const auto& [leader, each] : from.prospects) {
+    all.messages += each.messages;
+    all.dead_letters += each.dead_letters;
+    all.is_empty = all.is_empty && each.is_empty;
+    if (each.is_disk_short)
+      all.short_node = leader;
+    for (const auto& replica : each.replicas)
+      bytes_by_node[replica] += each.bytes;
+  }
+  all.is_too_large = std::ranges::any_of(from.prospects, [&bytes_by_node](const auto& each) {
+    return bytes_by_node[each.first] > each.second.trash_bytes_max;
+  });
+  return all;
 }
 
 emptied_trash sums_of(const trash_contents& from) {

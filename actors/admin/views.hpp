@@ -7,6 +7,8 @@
 
 namespace waybill {
 
+struct node_context;
+
 [[nodiscard]] retention_change to_model(const retention_settings& from);
 [[nodiscard]] topic_info to_model(const topic_details& from);
 [[nodiscard]] model::leader_list leaders_of(const topic_view& topic);
@@ -37,7 +39,12 @@ struct trash_contents {
   };
   topic_list deleted{};
   std::vector<part> parts{}; ///< without those that have nothing to tell
+  /// If they were wanted, with the nodes of the leaders that gave them.
+  std::vector<std::pair<std::string, trash_prospect>> prospects{};
 };
+/// @param from of that topic alone @param node the one that would delete it
+[[nodiscard]] trash_outlook outlook_of(const topic_view& topic, const trash_contents& from,
+                                       const node_context& node);
 [[nodiscard]] trash_listing to_model(const trash_contents& from);
 [[nodiscard]] emptied_trash sums_of(const trash_contents& from);
 

@@ -28,6 +28,12 @@ void edge_counters::count_dropped(drop_reason why, std::uint64_t messages) {
   counts_.dropped[static_cast<std::size_t>(why)] += messages;
 }
 
+void edge_counters::count_restored(drop_reason why, wall_time dropped, std::uint64_t messages) {
+  const std::lock_guard lock{guard_};
+  if (dropped >= counts_.since)
+    counts_.restored[static_cast<std::size_t>(why)] += messages;
+}
+
 edge_counts edge_counters::read() const {
   const std::lock_guard lock{guard_};
   auto all = counts_;

@@ -21,6 +21,8 @@ public:
   /// @pre no batch is half counted
   void advance(edge_protocol of, const gateway_counts& from, const gateway_counts& to);
   void count_dropped(drop_reason why, std::uint64_t messages);
+  /// What was dropped before the node started is in none of its counts, and is ignored.
+  void count_restored(drop_reason why, wall_time dropped, std::uint64_t messages);
 
   /// `dropped` includes what the gateways have dropped.
   [[nodiscard]] edge_counts read() const;

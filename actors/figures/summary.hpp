@@ -195,7 +195,7 @@ struct group_part {
   X(flow_point, 4)                                                                                 \
   X(disk_outlook, 4)                                                                               \
   X(gateway_counts, 7)                                                                             \
-  X(edge_counts, 3)                                                                                \
+  X(edge_counts, 4, 3)                                                                             \
   X(node_usage, 3)                                                                                 \
   X(node_facts, 7)                                                                                 \
   X(alarm_copy, 10)                                                                                \

@@ -8,6 +8,7 @@
 #include "actors/rules/books/story.hpp"
 #include "actors/rules/replication/replica_calls.hpp"
 #include "actors/rules/serving/requests.hpp"
+#include "actors/rules/serving/trash_requests.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -111,7 +112,8 @@ struct browsed_messages {
   bool may_be_unread = false;
   std::vector<outcome_range> transactions{}; ///< prepared messages of `found`: see `add_outcomes`
   std::vector<filter_error> filter_errors{};
-  std::vector<log_position> entries{}; ///< one for each of `found`
+  std::vector<log_position> entries{};      ///< one for each of `found`
+  std::vector<discarded_range> discarded{}; ///< as the leader knows it
 };
 using browsed_ptr = std::shared_ptr<const browsed_messages>;
 

@@ -2,6 +2,7 @@
 // actors/rules/serving/served_partition.cpp.
 #include "actors/partition/partition_leader.hpp"
 
+#include "actors/node/disk_monitor.hpp"
 #include "actors/partition/leading/drop_counter.hpp"
 #include "actors/partition/leading/fetch_host.hpp"
 #include "actors/partition/leading/layout_host.hpp"
@@ -12,9 +13,12 @@
 #include "actors/partition/leading/replica_books.hpp"
 #include "actors/partition/leading/transaction_alarms.hpp"
 #include "actors/partition/leading/transfer_lines.hpp"
+#include "actors/rules/delivery/space_planner.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
 #include "config/lent_thread.hpp"
 #include "storage/model/assert.hpp"
+
+#include <filesystem>
 
 namespace waybill {
 
@@ -63,6 +67,23 @@ partition_contents contents_of(leader& lead) {
   found.is_empty = found.messages + found.dead_letters == 0 && groups.trash().items().empty() &&
                    groups.history_only().empty() && lead.log().next_offset() == state.next_offset();
   return found;
+}
+
+/// A disk that cannot be measured is not short.
+trash_prospect prospect_of(leader& lead, const node_context& node) {
+  const auto held = contents_of(lead);
+  std::error_code unknown;
+  const auto free = node.data->disk_free();
+  const disk_space disk{.size = std::filesystem::space(node.label.data_dir, unknown).capacity,
+                        .free = free ? *free : UINT64_MAX,
+                        .free_min = free_bytes_min_of(node)};
+  return {.messages = held.messages,
+          .dead_letters = held.dead_letters,
+          .bytes = held.bytes,
+          .is_empty = held.is_empty,
+          .replicas = lead.in_sync().record().replicas,
+          .trash_bytes_max = trash_bytes_max(node.bounds.trash, disk),
+          .is_disk_short = is_short(disk)};
 }
 
 } // namespace
@@ -140,6 +161,19 @@ private:
           clients_.add(who, session);
         answer(joined);
       });
+    });
+  }
+
+  caf::result<trash_result> handle_trash(const trash_request& request) {
+    if (!request.wants_prospect)
+      return by<trash_result>(served_.trash(now()), &trash_handler::handle, request);
+    return answer_surely<trash_result>(scope_.self, [&](answer_to<trash_result> answer) {
+      served_.trash(now()).handle(request,
+                                  [this, answer = std::move(answer)](result<trash_result> listed) {
+                                    if (listed)
+                                      listed->prospect = prospect_of(lead(), *scope_.node);
+                                    answer(listed);
+                                  });
     });
   }
 
@@ -361,9 +395,7 @@ auto partition_leader_state::messages_of_people() {
 
 auto partition_leader_state::messages_of_trash() {
   return handler_part(
-      [this](atom::trash, const trash_request& request) {
-        return by<trash_result>(served_.trash(now()), &trash_handler::handle, request);
-      },
+      [this](atom::trash, const trash_request& request) { return handle_trash(request); },
       [this](atom::remove, text group, const discard_options& how) {
         return by<void>(served_.groups(now()), &group_desk::discard, group, how);
       },

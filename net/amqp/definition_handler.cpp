@@ -171,6 +171,15 @@ void name_queue(const frontend::node_services& node, std::vector<topic_info>& to
     name_queue(node, each);
 }
 
+void name_queue(const frontend::node_services& node, trash_listing& trash) {
+  for (auto& each : trash.items)
+    if (each.partition)
+      if (auto found = node.queue_of_topic(each.topic); found.queue != each.topic) {
+        each.queue = std::move(found.queue);
+        each.vhost = std::move(found.vhost);
+      }
+}
+
 /// An admin session knows only topics.
 template <class Request>
 void add_queue_names(frontend::client_context& client, const model::any_request& request,
@@ -222,6 +231,7 @@ void definition_handler::add_calls() {
       });
   on.add_call(model::list_topics_request::call, add_queue_names<model::list_topics_request>);
   on.add_call(model::describe_topic_request::call, add_queue_names<model::describe_topic_request>);
+  on.add_call(model::list_trash_request::call, add_queue_names<model::list_trash_request>);
 }
 
 void definition_handler::start(frontend::client_context& client, task<> work) {

@@ -68,6 +68,10 @@ void add_state(browsed_message& m, const model::browsed_batches& from) {
                                               &model::browse_filter_error::offset);
   if (error != from.filter_errors.end() && error->offset == m.offset)
     m.filter_error = error->reason;
+  for (const auto& each : from.discarded)
+    if (is_among(each.messages, m.offset) &&
+        std::ranges::count(m.discarded, each.group, &message_discard::group) == 0)
+      m.discarded.push_back({each.group, each.cause});
 }
 
 // ---- All of a topic -----------------------------------------------------------------------------

@@ -160,8 +160,10 @@ edge_report report_of(const node_edges& edges) {
   report.since = edges.counts->since;
   for (std::size_t i = 0; i < edge_protocol_names.size(); ++i)
     report.gateways.push_back({std::string{edge_protocol_names[i]}, edges.counts->gateways[i]});
-  for (std::size_t i = 0; i < drop_reason_names.size(); ++i)
+  for (std::size_t i = 0; i < drop_reason_names.size(); ++i) {
     report.dropped.emplace_back(drop_reason_names[i], edges.counts->dropped[i]);
+    report.restored.emplace_back(drop_reason_names[i], edges.counts->restored[i]);
+  }
   return report;
 }
 
@@ -173,10 +175,14 @@ node_edges edges_of(const edge_report& report) {
     for (std::size_t i = 0; i < edge_protocol_names.size(); ++i)
       if (each.protocol == edge_protocol_names[i])
         counts.gateways[i] = each.counts;
-  for (const auto& [reason, messages] : report.dropped)
-    for (std::size_t i = 0; i < drop_reason_names.size(); ++i)
-      if (reason == drop_reason_names[i])
-        counts.dropped[i] = messages;
+  const auto copy = [](const auto& by_name, auto& by_number) {
+    for (const auto& [reason, messages] : by_name)
+      for (std::size_t i = 0; i < drop_reason_names.size(); ++i)
+        if (reason == drop_reason_names[i])
+          by_number[i] = messages;
+  };
+  copy(report.dropped, counts.dropped);
+  copy(report.restored, counts.restored);
   return {report.node, counts};
 }
 
@@ -206,6 +212,10 @@ WAYBILL_TABLE(edge_report, "", "",
                   WAYBILL_FIELD(gateways, "gateways", "gateways"),
                   WAYBILL_FIELD(dropped, "dropped", "dropped",
                                 "Messages by reason, counted once for each group")
+                      .sent_with("reason messages")
+                      .one_of(drop_reasons),
+                  WAYBILL_FIELD(restored, "restored", "restored",
+                                "From the trash through this node, whichever had dropped them")
                       .sent_with("reason messages")
                       .one_of(drop_reasons),
               });

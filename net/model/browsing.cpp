@@ -134,6 +134,9 @@ WAYBILL_TABLE(browsed_batch, "", "",
               });
 WAYBILL_TABLE(browse_filter_error, "", "",
               {WAYBILL_WIRE(offset, "offset"), WAYBILL_WIRE(reason, "reason")});
+WAYBILL_TABLE(browsed_discard, "", "",
+              {WAYBILL_WIRE(group, "group"), WAYBILL_WIRE(cause, "cause"),
+               WAYBILL_WIRE(messages, "messages")});
 WAYBILL_TABLE(browsed_batches, "", "",
               {
                   WAYBILL_WIRE(batches, "chunks"),
@@ -149,6 +152,7 @@ WAYBILL_TABLE(browsed_batches, "", "",
                   WAYBILL_WIRE(unknown, "unknown"),
                   WAYBILL_WIRE(filter_errors, "filterErrors"),
                   WAYBILL_WIRE(entries, "entries"),
+                  WAYBILL_WIRE(discarded, "discarded"),
               });
 WAYBILL_CALL(browse_request, "browseMessages",
              {

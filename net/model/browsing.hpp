@@ -14,6 +14,12 @@
 
 namespace waybill {
 
+/// A group has lost a message unacknowledged.
+struct message_discard {
+  std::string group; ///< empty: no group had it
+  std::string cause; ///< as of an item of the trash, or `dead-letter`
+};
+
 /// A message as its partition's log has it. Browsing is no delivery.
 struct browsed_message {
   std::uint32_t partition = 0;
@@ -29,6 +35,9 @@ struct browsed_message {
   /// Why the filter cannot be evaluated for this message, which is shown for that reason.
   std::string filter_error{};
   log_position entry{}; ///< as in its receipt
+  /// One for each group that is known to have lost it, and that the user may see. The node forgets
+  /// most discards when they leave the trash.
+  std::vector<message_discard> discarded{};
 };
 
 /// Messages of a partition that the log does not have any more.

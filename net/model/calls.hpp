@@ -271,6 +271,7 @@ struct edge_report {
   wall_time since{};
   std::vector<gateway_report> gateways;
   std::vector<std::pair<std::string, std::uint64_t>> dropped;
+  std::vector<std::pair<std::string, std::uint64_t>> restored{};
 };
 [[nodiscard]] edge_report report_of(const node_edges& edges);
 /// Protocols and reasons that only a newer node knows are left out.
@@ -314,6 +315,11 @@ struct browse_filter_error {
   message_offset offset;
   std::string reason;
 };
+/// Messages with the same `message_discard`.
+struct browsed_discard {
+  std::string group, cause;
+  std::vector<offset_range> messages;
+};
 struct browsed_batches {
   std::vector<browsed_batch> batches;
   message_offset first, next, end;
@@ -323,6 +329,7 @@ struct browsed_batches {
   std::vector<offset_range> undecided{}, rolled_back{}, unknown{}; ///< of prepared messages
   std::vector<browse_filter_error> filter_errors{};
   std::vector<log_position> entries{};
+  std::vector<browsed_discard> discarded{};
 };
 struct browse_request {
   WAYBILL_ANSWERED_BY(browsed_batches);

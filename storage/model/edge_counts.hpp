@@ -72,6 +72,8 @@ struct edge_counts {
   wall_time since{};                                                 ///< the node's start
   std::array<gateway_counts, edge_protocol_names.size()> gateways{}; ///< by `edge_protocol`
   std::array<std::uint64_t, drop_reason_names.size()> dropped{};     ///< by `drop_reason`
+  /// Likewise: restored from the trash through this node, whichever node had dropped them.
+  std::array<std::uint64_t, drop_reason_names.size()> restored{};
 
   [[nodiscard]] constexpr std::uint64_t missing() const {
     std::uint64_t all = 0;

@@ -12,6 +12,7 @@
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "actors/rules/delivery/trash_list.hpp"
+#include "actors/rules/serving/known_discards.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -191,6 +192,8 @@ result<browsed_ptr> lookup_desk::with_groups(browsed_messages found,
   if (const auto removed = remove_deleted(found, groups.deleted_in(seen)); !removed)
     return removed.error();
   found.settled = groups.settled_by_every_group(seen);
+  if (!found.found.empty())
+    found.discarded = known_discards(groups, seen);
   const auto names = groups.group_names();
   found.may_be_unread = !served_.retention().settings().is_off() || names.empty() ||
                         std::ranges::any_of(names, [&groups](const std::string& each) {

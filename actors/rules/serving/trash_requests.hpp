@@ -32,6 +32,17 @@ struct trash_request {
   std::string user{};                      ///< who asks; empty: no login was needed
   std::vector<message_offset> published{}; ///< for release
   offset_range passed{}; ///< for release: all of it is published, so compaction's gaps leave too
+  bool wants_prospect = false; ///< for list
+};
+
+/// What decides whether the trash would keep the partition, if its topic were deleted now.
+struct trash_prospect {
+  std::uint64_t messages = 0, dead_letters = 0;
+  std::uint64_t bytes = 0;             ///< an estimate, with its trash
+  bool is_empty = false;               ///< it has none of these, no trash and no history
+  std::vector<std::string> replicas{}; ///< their nodes
+  std::uint64_t trash_bytes_max = 0;   ///< of the leader's node
+  bool is_disk_short = false;          ///< likewise
 };
 
 struct trash_result {
@@ -53,6 +64,14 @@ struct trash_result {
   std::uint64_t missing = 0;
   /// Likewise, if it exists again: the names of the settings that it keeps.
   std::vector<std::string> missing_settings{};
+  std::optional<trash_prospect> prospect{}; ///< if it was wanted; the leader's actor adds it
+};
+
+/// Messages that a group has lost unacknowledged.
+struct discarded_range {
+  std::string group{};                       ///< empty: no group had them
+  discard_cause cause = discard_cause::none; ///< none: they are the group's dead letters
+  std::vector<offset_range> messages{};      ///< ascending
 };
 
 [[nodiscard]] inline failure nothing_to_restore() {
