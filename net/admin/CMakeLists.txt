@@ -1,7 +1,7 @@
 # What the command line and the HTTP API share: operations on a cluster, and their JSON.
 add_library(waybill_admin STATIC
   answer_json.cpp answer_schema.cpp blocking_api.cpp duration.cpp invisible.cpp json.cpp letter_id.cpp operation.cpp text.cpp when.cpp
-  diagnosis.cpp discards.cpp open_transactions.cpp topic_notes.cpp
+  deletion.cpp diagnosis.cpp discards.cpp disposal.cpp open_transactions.cpp outcomes.cpp topic_notes.cpp
   auditing.cpp browsing.cpp clients.cpp cluster.cpp ends.cpp groups.cpp letter_mover.cpp letters.cpp message_json.cpp
   amqp_message.cpp message_record.cpp moving.cpp placement.cpp purging.cpp seeking.cpp topics.cpp tracing.cpp users.cpp verifying.cpp
   amqp.cpp amqp_grants.cpp amqp_queues.cpp amqp_requests.cpp argument.cpp given_arguments.cpp requests.cpp setting_arguments.cpp

@@ -388,13 +388,10 @@ amqp_deleted delete_exchange(admin_api& cluster, const amqp_removal& request) {
   return {request.name, request.vhost};
 }
 
-amqp_deleted delete_queue(admin_api& cluster, const amqp_removal& request) {
-  if (!has_definition(granted_in(cluster, request.vhost).queues, request.name))
-    throw amqp_not_found(amqp::named("queue", request.name, request.vhost), "queues");
+void remove_queue(admin_api& cluster, const amqp_removal& request) {
   const model::queue_definition queue{.name = request.name, .vhost = request.vhost};
   ask(cluster,
       model::delete_amqp_request{{.queues = {queue}}, request.if_empty, request.if_unused});
-  return {request.name, request.vhost};
 }
 
 amqp_binding_view delete_binding(admin_api& cluster, const amqp_binding_request& request) {

@@ -90,7 +90,8 @@ amqp_binding_view add_binding(admin_api& cluster, const amqp_binding_request& re
 amqp_deleted delete_vhost(admin_api& cluster, const amqp_removal& request);
 amqp_deleted delete_policy(admin_api& cluster, const amqp_removal& request);
 amqp_deleted delete_exchange(admin_api& cluster, const amqp_removal& request);
-amqp_deleted delete_queue(admin_api& cluster, const amqp_removal& request);
+/// The step of `delete_queue` (deletion.hpp) that deletes.
+void remove_queue(admin_api& cluster, const amqp_removal& request);
 amqp_binding_view delete_binding(admin_api& cluster, const amqp_binding_request& request);
 
 } // namespace waybill::admin

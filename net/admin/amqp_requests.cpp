@@ -1,6 +1,7 @@
 // Names, types and one sentence for each argument of the requests about AMQP's definitions.
 #include "net/admin/amqp_requests.hpp"
 
+#include "net/admin/deletion.hpp"
 #include "storage/amqp/records.hpp"
 
 #include <charconv>
@@ -127,7 +128,8 @@ argument_list delete_queue_arguments(amqp_removal& request) {
   return {vhost_argument(request.vhost),
           {"if_empty", value_type::flag, "Refuse if it has messages or dead letters",
            &request.if_empty},
-          {"if_unused", value_type::flag, "Refuse if it has a consumer", &request.if_unused}};
+          {"if_unused", value_type::flag, "Refuse if it has a consumer", &request.if_unused},
+          deletion_dry_run_argument(request.dry_run)};
 }
 
 } // namespace waybill::admin

@@ -34,6 +34,7 @@ struct amqp_binding_request {
 struct amqp_removal {
   std::string name{}, vhost{"/"};
   bool if_empty = false, if_unused = false;
+  bool dry_run = false; ///< of a queue
 };
 
 [[nodiscard]] argument_list amqp_list_arguments(amqp_selection& selection);

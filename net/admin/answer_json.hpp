@@ -57,6 +57,7 @@ void add_amqp_schemas(schema_set& to);
 void add_audit_schemas(schema_set& to);
 void add_cluster_schemas(schema_set& to);
 void add_definition_schemas(schema_set& to);
+void add_deletion_schemas(schema_set& to);
 void add_filter_schemas(schema_set& to);
 void add_group_schemas(schema_set& to);
 void add_letter_move_schemas(schema_set& to);

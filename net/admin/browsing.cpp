@@ -1,6 +1,7 @@
 // Looks at one message, and words gaps.
 #include "net/admin/browsing.hpp"
 
+#include "net/admin/outcomes.hpp"
 #include "net/admin/text.hpp"
 
 #include <algorithm>
@@ -59,7 +60,8 @@ WAYBILL_TABLE(browsed_view, "", "",
                   WAYBILL_JSON(message, "*").only("id key"),
                   model::computed<&browsed_view::message>("*").only("headers").or_absent(),
                   model::computed<&browsed_view::message>("*").except("id key headers amqp"),
-                  WAYBILL_JSON(settled, "settled", "Settled by every group"),
+                  WAYBILL_JSON(settled, "settled",
+                               "Settled by every group, which need not mean acknowledged"),
                   WAYBILL_JSON(transaction, "transaction",
                                "Absent for a plain or committed message")
                       .one_of(model::transaction_states)
@@ -68,11 +70,19 @@ WAYBILL_TABLE(browsed_view, "", "",
                                "Why the filter cannot be evaluated for this message")
                       .or_absent(),
                   model::computed<browsed_amqp_fields>("amqp").or_absent(),
+                  WAYBILL_JSON(discarded, "discarded",
+                               "For people: how groups have lost it unacknowledged, as far as the "
+                               "leader remembers")
+                      .or_absent(),
               });
 
+browsed_view browsed_view_of(const std::string& topic, const browsed_message& m) {
+  return {view_of(topic, m), m.settled, uncommitted_word(m.transaction), m.filter_error,
+          m.discarded.empty() ? std::string{} : discards_text(m)};
+}
+
 json browsed_json(const std::string& topic, const browsed_message& m) {
-  return json_of(
-      browsed_view{view_of(topic, m), m.settled, uncommitted_word(m.transaction), m.filter_error});
+  return json_of(browsed_view_of(topic, m));
 }
 
 browsed_page look_at(admin_api& depot, const message_place& at) {

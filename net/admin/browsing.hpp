@@ -18,8 +18,11 @@ struct browsed_view {
   bool settled = false;
   std::string transaction{}; ///< empty for a committed message
   std::string filter_error{};
+  std::string discarded{}; ///< as `discards_text`
 };
 WAYBILL_HAS_TABLE(browsed_view);
+/// Points into the message.
+[[nodiscard]] browsed_view browsed_view_of(const std::string& topic, const browsed_message& m);
 /// As `message_json`, with the other members of `browsed_view`.
 [[nodiscard]] json browsed_json(const std::string& topic, const browsed_message& m);
 /// A page that begins with this message, with the groups' standing.

@@ -16,6 +16,8 @@ struct edge_summary {
   std::vector<std::pair<std::string, std::uint64_t>> dropped;
   std::vector<model::edge_report> nodes;
   std::vector<uncounted_node> not_counted;
+  /// In the order of `dropped`, which they add up to.
+  std::vector<std::pair<std::string, std::uint64_t>> restored{}, still_dropped{};
 };
 WAYBILL_HAS_TABLE(edge_summary);
 [[nodiscard]] edge_summary summary_of(const std::vector<node_edges>& nodes);

@@ -50,22 +50,11 @@ WAYBILL_TABLE(seen_drops, "SeeDroppedAnswer", "",
                   WAYBILL_JSON(dropped_unread, "dropped_unread"),
               });
 
-struct deleted_group {
-  std::string_view topic, group;
-  bool deleted = true;
-};
-WAYBILL_TABLE(deleted_group, "DeleteGroupAnswer", "",
-              {
-                  WAYBILL_JSON(topic, "topic"),
-                  WAYBILL_JSON(group, "group"),
-                  WAYBILL_JSON(deleted, "deleted"),
-              });
-
 } // namespace
 
 void add_group_schemas(schema_set& to) {
-  to.add<topic_group, topic_finding, seen_drops, deleted_group, kafka_group_view,
-         model::group_member, closed_connection>();
+  to.add<topic_group, topic_finding, seen_drops, kafka_group_view, model::group_member,
+         closed_connection>();
 }
 
 json group_json(const std::string& topic, const group_info& group,
@@ -125,12 +114,6 @@ json see_dropped(admin_api& depot, const std::string& topic, const std::string& 
     dropped += p.dropped_unread - std::min(p.dropped_unread, p.dropped_seen);
   depot.saw_dropped(topic, group);
   return json_of(seen_drops{topic, group, dropped});
-}
-
-json delete_group(admin_api& depot, const std::string& topic, const std::string& group,
-                  disposal how) {
-  depot.delete_group(topic, group, how);
-  return json_of(deleted_group{topic, group});
 }
 
 } // namespace waybill::admin

@@ -22,8 +22,6 @@ namespace waybill::admin {
 /// meanwhile are news.
 [[nodiscard]] json see_dropped(admin_api& depot, const std::string& topic,
                                const std::string& group);
-[[nodiscard]] json delete_group(admin_api& depot, const std::string& topic,
-                                const std::string& group, disposal how);
 
 /// The table of `why_json`.
 [[nodiscard]] const model::table& finding_table();

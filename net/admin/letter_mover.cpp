@@ -2,6 +2,7 @@
 #include "net/admin/letter_mover.hpp"
 
 #include "net/admin/shown_failure.hpp"
+#include "net/admin/text.hpp"
 #include "net/admin/topics.hpp"
 
 #include <algorithm>
@@ -79,6 +80,7 @@ std::optional<shown_failure> why_left(const letter_move& move) { return show_fai
 struct moved_letter_counts {
   std::uint64_t moved = 0, left = 0, not_found = 0;
   bool dry_run = false;
+  std::optional<disposal_report> report{};
 };
 WAYBILL_TABLE(moved_letter_counts, "LettersMoved", "",
               {
@@ -86,6 +88,7 @@ WAYBILL_TABLE(moved_letter_counts, "LettersMoved", "",
                   WAYBILL_JSON(left, "left"),
                   WAYBILL_JSON(not_found, "not_found"),
                   WAYBILL_JSON(dry_run, "dry_run"),
+                  WAYBILL_JSON(report, "disposal", "When a purge has ended").or_absent(),
               });
 
 } // namespace
@@ -114,10 +117,24 @@ auto letter_mover::patiently(Step step) {
     }
 }
 
-void letter_mover::run() { s_.ids.empty() ? move_all() : move_named(); }
+void letter_mover::run() {
+  std::optional<disposal_watch> watch;
+  if (what_ == letter_action::purge)
+    watch.emplace(
+        depot_, disposal_subject{disposal_subject::kind::dead_letters, s_.topic, s_.group, s_.how});
+  s_.ids.empty() ? move_all() : move_named();
+  if (!watch)
+    return;
+  const auto says = "Group " + s_.group + " of topic " + s_.topic + ": " +
+                    counted(moved(), "dead letter") +
+                    (s_.dry_run ? " would be deleted." : " deleted.");
+  report_ = moved() == 0 ? disposal_report{says}
+            : s_.dry_run ? watch->forecast(says)
+                         : watch->outcome(says);
+}
 
 json letter_mover::summary() const {
-  return json_of(moved_letter_counts{moved(), left_, missing_, s_.dry_run});
+  return json_of(moved_letter_counts{moved(), left_, missing_, s_.dry_run, report_});
 }
 
 void letter_mover::move_named() {

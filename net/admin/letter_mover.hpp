@@ -1,6 +1,7 @@
 // Moves a group's named or chosen dead letters away, in pages and within a rate.
 #pragma once
 
+#include "net/admin/disposal.hpp"
 #include "net/admin/letters.hpp"
 
 #include <atomic>
@@ -36,6 +37,8 @@ public:
   [[nodiscard]] std::uint64_t moved() const { return moved_; } ///< any thread
   [[nodiscard]] std::uint64_t left() const { return left_; }
   [[nodiscard]] std::uint64_t not_found() const { return missing_; }
+  /// Set when a purge has run.
+  [[nodiscard]] const std::optional<disposal_report>& report() const { return report_; }
   [[nodiscard]] json summary() const;
 
 private:
@@ -60,6 +63,7 @@ private:
   std::uint64_t paced_ = 0;
   std::atomic<std::uint64_t> moved_ = 0;
   std::uint64_t missing_ = 0, left_ = 0;
+  std::optional<disposal_report> report_;
 };
 
 } // namespace waybill::admin

@@ -1,7 +1,7 @@
 // Empties a topic and keeps it. A look comes first, and no more is removed than that has found.
 #pragma once
 
-#include "net/admin/operation.hpp"
+#include "net/admin/disposal.hpp"
 
 namespace waybill::admin {
 
@@ -17,6 +17,8 @@ struct purge_sums {
   std::uint64_t messages = 0, skipped = 0;
   std::uint64_t undecided = 0; ///< at most so many of `messages` are undecided transactions
   std::uint64_t history = 0;   ///< settled messages that go too
+  disposal_report report{};
+  [[nodiscard]] bool is_empty() const { return messages + skipped + history == 0; }
   void add(const purged& partition);
 };
 

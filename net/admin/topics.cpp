@@ -26,15 +26,9 @@ WAYBILL_TABLE(created_topic, "CreateTopicAnswer", "",
 struct released_producer {
   std::string topic, producer;
 };
-struct deleted_topic {
-  std::string_view topic;
-  bool deleted = true;
-};
 WAYBILL_TABLE(released_producer, "ReleaseProducerAnswer", "",
               {WAYBILL_JSON(topic, "topic", "The topic"),
                WAYBILL_JSON(producer, "released", "The producer's name")});
-WAYBILL_TABLE(deleted_topic, "DeleteTopicAnswer", "",
-              {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(deleted, "deleted")});
 
 /// Settings as the calls take them. Those with a member of their own also suit release 0.3.0.
 struct settings_call {
@@ -120,7 +114,7 @@ WAYBILL_TABLE(
 WAYBILL_TABLE(backlog_line, "", "", {WAYBILL_JSON(topic, "topic"), WAYBILL_JSON(group, "*")});
 
 void add_topic_schemas(schema_set& to) {
-  to.add<topic_info, partition_details, created_topic, deleted_topic, released_producer>();
+  to.add<topic_info, partition_details, created_topic, released_producer>();
 }
 
 json topic_json(const topic_info& topic) { return json_of(topic); }
@@ -213,11 +207,6 @@ topic_info change_topic(admin_api& depot, const std::string& name, const topic_c
 json release_producer(admin_api& depot, const std::string& topic, const std::string& producer) {
   depot.release_producer(topic, producer);
   return json_of(released_producer{topic, producer});
-}
-
-json delete_topic(admin_api& depot, const std::string& name, disposal how) {
-  depot.delete_topic(name, how);
-  return json_of(deleted_topic{name});
 }
 
 partition_info find_partition(admin_api& depot, const std::string& name, std::uint32_t number) {

@@ -61,7 +61,6 @@ struct topic_change {
                                       const topic_change& change);
 [[nodiscard]] json release_producer(admin_api& depot, const std::string& topic,
                                     const std::string& producer);
-[[nodiscard]] json delete_topic(admin_api& depot, const std::string& name, disposal how);
 /// @throws client_error `unknown_partition`
 [[nodiscard]] partition_info find_partition(admin_api& depot, const std::string& name,
                                             std::uint32_t number);

@@ -1,6 +1,7 @@
 // Words the steps of a message's trace, and searches for keys.
 #include "net/admin/tracing.hpp"
 
+#include "net/admin/outcomes.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/topics.hpp"
 
@@ -56,6 +57,24 @@ struct worded_step {
 WAYBILL_TABLE(worded_step, "TraceStep", "",
               {WAYBILL_JSON(step, "*"),
                WAYBILL_JSON(says, "says", "The step as a sentence, without its group")});
+
+struct traced_group {
+  const group_standing* standing = nullptr;
+  std::string_view outcome;
+};
+WAYBILL_TABLE(traced_group, "", "",
+              {WAYBILL_JSON(standing, "*"),
+               WAYBILL_JSON(outcome, "outcome", "How it was settled, if the trace tells that")
+                   .one_of(outcome_names)
+                   .or_absent()});
+
+std::vector<traced_group> traced_groups(const trace_view& of) {
+  std::vector<traced_group> all;
+  all.reserve(of.trace->groups.size());
+  for (const auto& each : of.trace->groups)
+    all.push_back({&each, outcome_in_trace(*of.trace, each)});
+  return all;
+}
 
 std::string traced_id(const trace_view& of) {
   return message_id(of.topic, of.partition, of.trace->offset);
@@ -159,14 +178,6 @@ std::string step_text(const message_trace& of, const trace_step& s) {
   return is_ambiguous ? "stored on all in-sync replicas" : step_text(s);
 }
 
-std::string standing_text(const group_standing& g) {
-  static const word_list known{
-      {"ready", "is ready for delivery"},  {"out", "is unacked, or about to be delivered"},
-      {"delayed", "is delayed"},           {"undecided", "waits for its transaction to be decided"},
-      {"dead-letter", "is a dead letter"}, {"settled", "is settled"}};
-  return look_up(known, g.now);
-}
-
 std::string elapsed(milliseconds since) {
   const auto ms = since.count();
   const auto whole = [](const char* form, auto... parts) {
@@ -197,7 +208,8 @@ WAYBILL_TABLE(trace_view, "", "",
                   model::computed<&trace_view::trace>("*").except(
                       "in_log key bytes entry groups told_from told_until"),
                   model::computed<worded_steps>("steps"),
-                  model::computed<&trace_view::trace>("*").only("groups told_from told_until"),
+                  model::computed<traced_groups>("groups"),
+                  model::computed<&trace_view::trace>("*").only("told_from told_until"),
               });
 
 json trace_json(std::string_view topic, std::uint32_t partition, const message_trace& story) {

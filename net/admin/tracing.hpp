@@ -13,8 +13,6 @@ struct trace_view {
 WAYBILL_HAS_TABLE(trace_view);
 [[nodiscard]] json trace_json(std::string_view topic, std::uint32_t partition,
                               const message_trace& story);
-/// A group's standing with a message, worded to follow "it": `is settled`.
-[[nodiscard]] std::string standing_text(const group_standing& g);
 /// `+3 ms`, `+1.034 s`, `+2 m 05 s`, `+3 h 20 m`, `+12 d 07 h`.
 [[nodiscard]] std::string elapsed(milliseconds since);
 /// A step in words, without its group.

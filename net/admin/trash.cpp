@@ -145,6 +145,15 @@ std::optional<shown_failure> refusal_of(const restore_outcome& outcome) {
 }
 std::string_view destination_of(const restore_outcome& outcome) { return outcome.restored.topic; }
 
+struct trash_of_topic {
+  trash_listing trash;
+  disposal_report forecast;
+};
+WAYBILL_TABLE(trash_of_topic, "TopicTrash", "",
+              {WAYBILL_JSON(trash, "*"),
+               WAYBILL_JSON(forecast, "dead_letter_disposal",
+                            "Whether a deletion of dead letters could be undone now")});
+
 } // namespace
 
 WAYBILL_TABLE(restore_outcome, "", "",
@@ -169,9 +178,29 @@ WAYBILL_TABLE(restore_report, "TrashRestored", "",
                                "Some return as new messages, which every group gets"),
                   WAYBILL_JSON(missing, "missing",
                                "What has not come back, such as a queue's bindings, and why"),
+                  model::computed<restore_warnings>(
+                      "warnings", "`may_repeat` and `for_all_groups` as sentences"),
               });
 
-void add_trash_schemas(schema_set& to) { to.add<trash_listing, restore_report, emptied_trash>(); }
+void add_trash_schemas(schema_set& to) {
+  to.add<trash_listing, trash_of_topic, restore_report, emptied_trash>();
+}
+
+std::vector<std::string> restore_warnings(const restore_report& report) {
+  std::vector<std::string> all;
+  if (report.may_repeat)
+    all.emplace_back("Some of these messages may have been acknowledged, and are delivered again.");
+  if (report.is_for_all_groups)
+    all.emplace_back("Some of these messages return under new offsets, and every group gets them.");
+  return all;
+}
+
+json topic_trash_json(admin_api& client, const std::string& topic) {
+  auto trash = client.list_trash(topic);
+  auto forecast = forecast_disposal({disposal_subject::kind::dead_letters, topic}, trash.outlook);
+  forecast.says = "Their group will not get these dead letters.";
+  return json_of(trash_of_topic{std::move(trash), std::move(forecast)});
+}
 
 restore_report restore_from_trash(admin_api& client, const restore_request& request) {
   restore_report report{request.topic, request.how.dry_run};

@@ -1,7 +1,7 @@
 // Chooses what a restore means among the items of a topic's trash, and restores it.
 #pragma once
 
-#include "net/admin/operation.hpp"
+#include "net/admin/disposal.hpp"
 
 namespace waybill::admin {
 
@@ -28,6 +28,12 @@ struct restore_report {
   std::vector<std::string> missing{}; ///< of all items that came back
 };
 WAYBILL_HAS_TABLE(restore_report);
+
+/// Sentences on what a restore does beside bringing the messages back.
+[[nodiscard]] std::vector<std::string> restore_warnings(const restore_report& report);
+
+/// A topic's trash, and what would become of dead letters that were deleted now.
+[[nodiscard]] json topic_trash_json(admin_api& client, const std::string& topic);
 
 /// Without an item or a group: all items of the topic's partitions, or else the newest deleted
 /// topic of that name. One item that is refused does not keep the others in the trash.

@@ -81,7 +81,7 @@ pending<model::response<Request>> ask_as(frontend::client_context& client, const
 /// The virtual host may have been deleted with its queues.
 task<result<void>> check_queue(broker& all, frontend::client_context& client, queue_record queue) {
   if (is_reserved(queue.name) && !queue.name.starts_with("amq.gen-"))
-    co_return failure{ec::bad_name, named(queue) + " has a reserved name: choose one with --to"};
+    co_return failure{ec::bad_name, named(queue) + " has a reserved name: give it another name"};
   auto is_free = co_await all.at_home(all.queues.check_free(queue.vhost, queue.name));
   const need administering;
   if (is_free && all.view()->find_vhost(queue.vhost) == entity_id{} && !client.may(administering))
@@ -132,9 +132,8 @@ task<result<void>> queue_desk::check_free(std::string vhost, std::string name) {
     (void)co_await is_gone(queue); // a record outlives a topic that was deleted by itself
   queue = records_.view().find_queue(vhost, name);
   if (queue)
-    co_return failure{ec::topic_exists, named(*queue) +
-                                            " already exists: give the deleted one another name "
-                                            "with --to"};
+    co_return failure{ec::topic_exists,
+                      named(*queue) + " already exists: give the deleted one another name"};
   co_return result<void>{};
 }
 

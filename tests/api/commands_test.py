@@ -28,11 +28,22 @@ class Noting(Description):
         return found
 
 
+def without_moments(answer: Any) -> Any:
+    """The times and ids in the trash differ between twins."""
+    if "disposal" not in answer:
+        return answer
+    report = answer["disposal"]
+    items = [(each["kind"], each["cause"], each["messages"]) for each in report["items"]]
+    plain = {"until": bool(report["until"]), "command": bool(report["command"]), "items": sorted(items)}
+    return answer | {"disposal": report | plain}
+
+
 def alike(s: Served, words: str, method: str, link: str, body: Any = None, **query: Any) -> Any:
     """The command changes what is named `twin-a`, and the request `twin-b`."""
     printed = s.waybill.call(*words.replace("@", "twin-a").split(), "--json")
     answer = s.api.call(method, "/v1/" + link.replace("@", "twin-b"), query, body)
-    same(f"`waybill {words}` is {method} {link}", answer, json.loads(printed.replace("twin-a", "twin-b")))
+    same(f"`waybill {words}` is {method} {link}", without_moments(answer),
+         without_moments(json.loads(printed.replace("twin-a", "twin-b"))))
     return answer
 
 

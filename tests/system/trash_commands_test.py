@@ -9,6 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 from typing import Any
+from urllib.request import Request, urlopen
 
 sys.dont_write_bytecode = True
 from support import bare_amqp  # noqa: E402
@@ -83,6 +84,24 @@ def what_has_gone_says_when_and_why(cli: CommandLine) -> None:
     say("what has left the trash says when and why")
 
 
+def a_dry_run_says_what_the_deletion_does(cli: CommandLine, http: str) -> None:
+    for topic, trash, undo in ("spared", "3h", "possible"), ("doomed", "0", "impossible"):
+        fill(cli, topic, "--trash", trash)
+        for words, link in ((["group", "delete", topic, "billing"], f"{topic}/groups/billing"),
+                            (["topic", "delete", topic], topic)):
+            [before] = cli.objects(*words, "--dry-run")
+            must("a dry run deletes nothing", not before["deleted"] and before["disposal"]["undo"] == undo, before)
+            with urlopen(Request(f"http://{http}/v1/topics/{link}?dry_run=true", method="DELETE"), timeout=60) as answer:
+                over_http = json.load(answer)
+            must("HTTP says the same", over_http["disposal"] | {"until": 0} == before["disposal"] | {"until": 0}, over_http)
+            refused(cli, before["disposal"]["undo_says"], *words)
+            after = cli.objects(*words, "--yes")[0]["disposal"]
+            must("it was right", after["undo"] == undo and bool(after["items"]) == (undo == "possible"), after)
+            must("the trash has these items", all(each in items(cli, topic) for each in after["items"]), after)
+    cli.call("trash", "empty", "spared")
+    say("a dry run says what the deletion does")
+
+
 def items_of_partitions_come_back(cli: CommandLine, http: str) -> None:
     fill(cli, "mails", "--partitions", "2")
     cli.call("topic", "purge", "mails", "--yes")
@@ -111,7 +130,7 @@ def a_group_is_told_what_it_has_missed(cli: CommandLine) -> None:
         cli.call("group", "set", "gaps", group)
     cli.call("group", "delete", "gaps", "billing", "--yes")
     listed = cli.call("trash", "list", "gaps")
-    must("empty items share a line", len(items(cli, "gaps")) == 3 and listed.count("group-deleted") == 1, listed)
+    must("empty items share a line", len(items(cli, "gaps")) == 3 and listed.count(" group-deleted") == 1, listed)
     cli.call("publish", "gaps", lines=NUMBERS)
     take(cli, "gaps", 20, "other")
     for options in ["--dry-run"], list[str]():
@@ -239,6 +258,7 @@ def main() -> None:
             node.start()
             a_deleted_topic_comes_back(cli, node, http)
             what_has_gone_says_when_and_why(cli)
+            a_dry_run_says_what_the_deletion_does(cli, http)
             a_queue_comes_back_as_a_queue(cli, amqp_port)
             a_backup_has_the_trash(cli, binaries, work)
             items_of_partitions_come_back(cli, http)

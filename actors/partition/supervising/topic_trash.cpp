@@ -209,7 +209,7 @@ void topic_trash::restore(const topic_ptr& deleted, const deleted_topic_request&
     why = {ec::topic_exists, "Kafka's clients have another topic \"" + plain + "\" now"};
   if (why) {
     if (why->code == ec::topic_exists)
-      why->detail += ": give the deleted one another name with --to";
+      why->detail += ": give the deleted one another name";
     return answer(*why);
   }
   if (request.dry_run)

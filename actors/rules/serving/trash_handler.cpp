@@ -15,7 +15,7 @@ namespace waybill {
 
 namespace {
 
-constexpr const char* restore_elsewhere = ", or restore the messages to another topic with `--to`";
+constexpr const char* restore_elsewhere = ", or restore the messages to another topic";
 
 } // namespace
 

@@ -1,6 +1,8 @@
 // `waybill amqp`, and its commands that declare and delete exchanges, queues and bindings.
 #include "apps/waybill/amqp/commands.hpp"
 
+#include "apps/waybill/trash/trash.hpp"
+
 namespace waybill::cli {
 
 namespace {
@@ -40,11 +42,13 @@ status run_delete_exchange(context& c, const amqp_removal_options& options) {
 
 status run_delete_queue(context& c, const amqp_removal_options& options) {
   auto cluster = c.connect();
-  if (!options.yes && !options.if_empty &&
-      !confirmed_by_user("Delete the queue " + amqp_name_text(options.name, options.vhost) +
-                         " with all its messages?"))
+  auto trial = options;
+  trial.dry_run = true;
+  if (!options.yes && !options.if_empty && !options.dry_run &&
+      !confirmed_by_user(forecast_text(delete_queue(cluster, trial).report)))
     return status::failed;
-  return tell_deleted(c, "queue", delete_queue(cluster, options));
+  print_deletion(c, delete_queue(cluster, options));
+  return status::done;
 }
 
 std::string binding_text(const amqp_binding_view& binding) {

@@ -43,9 +43,9 @@ CONFIRMED also counts redriven dead letters, which are appended as new messages.
 messages that are still stored (live). ENTRIES is the number of log entries that were read, and UP
 TO the last of them. A gateway is the part of a node that accepts publishes over one protocol.
 
-Messages dropped by a rule or on request are listed by reason, also since each node started. With
-TOPIC, a gateway is listed only if messages are missing there, because its counters cover all
-topics.
+Messages dropped by a rule or on request are listed by reason, also since each node started, and
+apart from those that were restored from the trash. With TOPIC, a gateway is listed only if messages
+are missing there, because its counters cover all topics.
 
 Discarded messages balance the books too, so they are listed by group, with their cause while the
 trash has them. The last lines say how to bring those back. They do not change the exit status.

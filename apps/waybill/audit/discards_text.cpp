@@ -48,9 +48,8 @@ std::string discards_advice(const admin::discard_summary& all) {
     text += "  " + commands[i].first + "\n";
   if (commands.size() > restore_commands_shown)
     text += "`waybill trash list` shows the others.\n";
-  if (by_cause.contains("unverified-commit"))
-    text += paragraph("Kafka's consumers have committed those of `unverified-commit`, and have "
-                      "probably processed them: a restore delivers them again.");
+  if (const std::string cause = "unverified-commit"; by_cause.contains(cause))
+    text += paragraph(cause + ": " + std::string{explain_trash_cause(cause)});
   if (!std::ranges::all_of(all.groups, &admin::discarded_messages::is_restorable))
     text += paragraph("What is not restorable has left the trash: for good, or by a restore that "
                       "gave the messages new offsets or another topic.");

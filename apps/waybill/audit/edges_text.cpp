@@ -3,6 +3,7 @@
 
 #include "apps/waybill/common/table.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/edges.hpp"
 
 namespace waybill::cli {
 
@@ -31,7 +32,6 @@ std::string edge_tables(const std::vector<node_edges>& nodes) {
                   {"STORED", align::right},
                   {"BALANCES"},
                   {"OTHER"}}};
-  table drops{{{"NODE"}, {"DROPPED AS"}, {"MESSAGES", align::right}}};
   for (const auto& each : nodes) {
     if (!each.counts)
       continue;
@@ -40,10 +40,13 @@ std::string edge_tables(const std::vector<node_edges>& nodes) {
       if (const auto& g = each.counts->gateways[i]; g != gateway_counts{})
         gateways.add({node, std::string{edge_protocol_names[i]}, grouped(g.confirmed),
                       grouped(g.stored), g.missing() == 0 ? "yes" : "NO", other_edge_terms(g)});
-    for (std::size_t i = 0; i < drop_reason_names.size(); ++i)
-      if (const auto count = each.counts->dropped[i]; count > 0)
-        drops.add({node, std::string{drop_reason_names[i]}, grouped(count)});
   }
+  // One node may restore what another has dropped, so only the sums mean something.
+  const auto sum = summary_of(nodes);
+  table drops{{{"DROPPED AS"}, {"MESSAGES", align::right}, {"RESTORED", align::right}}};
+  for (std::size_t i = 0; i < sum.dropped.size(); ++i)
+    if (const auto& [reason, count] = sum.dropped[i]; count > 0)
+      drops.add({reason, grouped(sum.still_dropped[i].second), grouped(sum.restored[i].second)});
   std::string text;
   for (const auto* each : {&gateways, &drops})
     if (!each->empty())

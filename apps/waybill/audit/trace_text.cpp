@@ -5,6 +5,7 @@
 #include "apps/waybill/common/text.hpp"
 #include "config/wrap.hpp"
 #include "net/admin/browsing.hpp"
+#include "net/admin/outcomes.hpp"
 #include "storage/model/transaction_records.hpp"
 
 #include <algorithm>
@@ -43,20 +44,6 @@ std::string gaps(const message_trace& t) {
   return text;
 }
 
-/// Whether a group began behind a message: the trace then tells only that the group was created. If
-/// steps may be missing, nobody knows.
-bool never_had_it(const message_trace& t, const group_standing& g) {
-  const auto says_more = [&g](const trace_step& s) {
-    return s.what == "left-out" || s.what == "rolled-back" ||
-           (s.group == g.group && s.what != "group-created");
-  };
-  const auto creates_it = [&g](const trace_step& s) {
-    return s.group == g.group && s.what == "group-created";
-  };
-  return g.now == "settled" && t.told_until == wall_time{} &&
-         std::ranges::any_of(t.steps, creates_it) && std::ranges::none_of(t.steps, says_more);
-}
-
 } // namespace
 
 std::string trace_text(std::string_view topic, std::uint32_t partition, const message_trace& t) {
@@ -79,10 +66,12 @@ std::string trace_text(std::string_view topic, std::uint32_t partition, const me
                elapsed(std::max(milliseconds{0}, each.at - t.steps.front().at)),
                traced_name(each.group), step_text(t, each)});
   text += steps.text();
-  for (const auto& each : t.groups)
-    add(never_had_it(t, each)
+  for (const auto& each : t.groups) {
+    const auto outcome = outcome_in_trace(t, each);
+    add(outcome == "not-received"
             ? "Group " + traced_name(each.group) + " started after it, and does not receive it."
-            : "For group " + traced_name(each.group) + " it " + standing_text(each) + ".");
+            : "For group " + traced_name(each.group) + " it " + standing_text(each, outcome) + ".");
+  }
   return text + gaps(t);
 }
 

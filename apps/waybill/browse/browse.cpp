@@ -7,6 +7,7 @@
 #include "apps/waybill/common/text.hpp"
 #include "net/admin/filters.hpp"
 #include "net/admin/letter_id.hpp"
+#include "net/admin/outcomes.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/seeking.hpp"
 
@@ -31,8 +32,10 @@ constexpr const char* browse_explanation =
 
 Browsing is read-only: it creates no group, and no message is leased, counted or retained because of
 it. Messages that every group has settled are shown while they are still in the log, marked
-`settled`. For deleted messages, the reason is shown. Partitions are merged by publish time. Without
---follow, the command stops after the messages that existed when it started.
+`settled`. One that a group has lost is marked `purged`, `skipped` or the like ("discarded" in JSON)
+for as long as the trash has it; later, `waybill trace` tells. For deleted messages, the reason is
+shown. Partitions are merged by publish time. Without --follow, the command stops after the messages
+that existed when it started.
 
 --filter and --tag select messages as a group's filter does. A message for which the filter cannot
 be evaluated is shown too, with the reason ("filter_error" in JSON).
@@ -226,8 +229,11 @@ status show_one(context& c, const browse_settings& s, const admin::message_place
   if (c.json_wanted || s.format == "json") {
     auto object = browsed_json(at.topic, found);
     object["groups"] = json::array();
-    for (const auto& each : page.groups)
+    for (const auto& each : page.groups) {
       object["groups"].push_back({{"group", each.group}, {"now", each.now}});
+      if (const auto outcome = outcome_in_log(found, each); !outcome.empty())
+        object["groups"].back()["outcome"] = outcome;
+    }
     print(json_line(object));
   } else {
     print_bytes(s.format == "raw" ? for_stdout(found.body)

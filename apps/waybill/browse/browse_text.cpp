@@ -3,6 +3,7 @@
 
 #include "apps/waybill/audit/trace_text.hpp"
 #include "apps/waybill/common/text.hpp"
+#include "net/admin/outcomes.hpp"
 #include "storage/model/pieces.hpp"
 
 #include <algorithm>
@@ -34,6 +35,8 @@ std::string short_text(const std::string& topic, const browsed_message& m, std::
     text += "  " + counted(rows.fields.size(), "header");
   if (m.transaction != transaction_state::committed)
     text += "  " + admin::transaction_text(m.transaction);
+  else if (!m.discarded.empty())
+    text += "  " + discards_text(m);
   else if (m.settled)
     text += "  settled";
   if (!m.filter_error.empty())
@@ -64,7 +67,8 @@ std::string whole_text(const std::string& topic, const browsed_message& m,
   if (m.transaction != transaction_state::committed)
     text += shown_row("Prepared", admin::transaction_text(m.transaction));
   for (const auto& each : groups)
-    text += shown_row("Group", printable(each.group, words_max) + ": it " + standing_text(each));
+    text += shown_row("Group", printable(each.group, words_max) + ": it " +
+                                   standing_text(each, outcome_in_log(m, each)));
   text +=
       shown_row("Body", deletes_its_key(m) ? "none: a tombstone" : counted(m.body.size(), "byte"));
   if (m.body.empty())

@@ -216,15 +216,15 @@ status purge(context& c, const settings& s) {
   const auto what = s.all && s.except.empty() ? "All dead letters"
                     : s.ids.empty()           ? "The selected dead letters (--dry-run lists them)"
                                               : counted(chosen_ids(s).size(), "dead letter");
-  if (!s.yes && !s.dry_run &&
-      !confirmed_by_user(what + " of group " + s.group + " of topic " + s.topic + " " +
-                         fate_text(depot, s.topic, s.how) + "."))
-    throw client_error{{ec::not_allowed, "Nothing was purged."}};
-  const undo_hint undo{c, depot, s.topic};
-  const auto outcome = move_letters(c, depot, s, letter_action::purge, "purged");
-  if (auto hint = s.dry_run ? "" : undo.text(); !hint.empty())
-    c.err.note(hint.substr(0, hint.size() - 1));
-  return outcome;
+  expect_trash(depot);
+  if (!s.yes && !s.dry_run) {
+    const disposal_watch watch{depot,
+                               {disposal_subject::kind::dead_letters, s.topic, s.group, s.how}};
+    if (!confirmed_by_user(forecast_text(watch.forecast(
+            what + " of group " + s.group + " of topic " + s.topic + " will be deleted."))))
+      throw client_error{{ec::not_allowed, "Nothing was purged."}};
+  }
+  return move_letters(c, depot, s, letter_action::purge, "purged");
 }
 
 void add_moving(command_spec& command, settings& s, const argument_list& table) {

@@ -3,6 +3,7 @@
 
 #include "apps/waybill/common/output.hpp"
 #include "apps/waybill/common/signals.hpp"
+#include "apps/waybill/trash/trash.hpp"
 
 namespace waybill::cli {
 
@@ -39,6 +40,9 @@ status move_letters(context& c, client& depot, const letter_wish& s, letter_acti
     c.err.note(counted(mover.moved(), "dead letter") + done +
                (left > 0 ? ", " + grouped(left) + " left unchanged" : "") +
                (missing > 0 ? ", " + grouped(missing) + " not found." : "."));
+  if (const auto& report = mover.report(); report && !c.json_wanted)
+    if (const auto undo = undo_text(*report); !undo.empty())
+      c.err.note(undo.substr(0, undo.size() - 1));
   return missing + left == 0 && !stop_signal::requested() ? status::done : status::failed;
 }
 

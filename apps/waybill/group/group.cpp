@@ -23,7 +23,7 @@ struct group_settings : group_request {
   std::string topic, group;
   bool unordered = false, no_filter = false, dry_run = false;
   bool yes = false;
-  disposal how = disposal::to_trash;
+  deletion_request deletion;
 };
 
 struct sums {
@@ -323,15 +323,13 @@ status set(context& c, const group_settings& s) {
 
 status remove(context& c, const group_settings& s) {
   client depot = c.connect();
-  const auto all = sum_of(find_group(depot, s.topic, s.group));
-  if (!s.yes && !confirmed_by_user("Group " + s.group + " of topic " + s.topic + ", with " +
-                                   counted(all.consumers, "consumer") + " connected, and its " +
-                                   counted(all.dead, "dead letter") + " " +
-                                   fate_text(depot, s.topic, s.how) + "."))
+  expect_trash(depot);
+  const deletion_request request{s.topic, s.group, s.deletion.dry_run, s.deletion.how};
+  if (!s.yes && !request.dry_run &&
+      !confirmed_by_user(
+          forecast_text(delete_group(depot, {s.topic, s.group, true, request.how}).report)))
     throw client_error{{ec::not_allowed, "Group " + s.group + " was not deleted."}};
-  const undo_hint undo{c, depot, s.topic};
-  const auto deleted = delete_group(depot, s.topic, s.group, s.how);
-  answer(c, deleted, "Group " + s.group + " of topic " + s.topic + " was deleted.\n" + undo.text());
+  print_deletion(c, delete_group(depot, request));
   return status::done;
 }
 
@@ -414,7 +412,7 @@ void add_group_commands(command_spec& app, context& c) {
       "delete", "Delete a group with its offsets and dead letters, after confirmation");
   add_names(*gone, c, *s);
   gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
-  add_argument(*gone, permanent_argument(s->how));
+  add_arguments(*gone, deletion_arguments(s->deletion));
   gone->footer(
       "The messages remain for other groups. A consumer that uses the name again creates "
       "a new group. What the group had not settled goes to the trash: see `waybill trash`.\n"

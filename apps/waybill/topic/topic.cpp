@@ -23,7 +23,7 @@ struct topic_command : topic_request {
   std::string producer;
   std::string like; ///< the topic whose settings a new one gets
   bool yes = false, if_not_exists = false;
-  disposal how = disposal::to_trash;
+  deletion_request deletion;
 };
 
 /// The replicas of the partition that has the fewest; 0: nobody can tell now.
@@ -269,16 +269,14 @@ status describe(context& c, const topic_command& s) {
 
 status remove(context& c, const topic_command& s) {
   client depot = c.connect();
-  if (!s.yes) {
-    const auto topic = depot.describe_topic(s.name);
-    if (!confirmed_by_user("Topic " + s.name + " and its " +
-                           counted(held_messages(topic), "message") + " " +
-                           fate_text(depot, s.name, s.how) + "."))
-      throw client_error{{ec::not_allowed, "Topic " + s.name + " was not deleted."}};
-  }
-  const undo_hint undo{c, depot, s.name};
-  const auto deleted = delete_topic(depot, s.name, s.how);
-  answer(c, deleted, "Topic " + s.name + " was deleted.\n" + undo.text());
+  expect_trash(depot);
+  auto request = s.deletion;
+  request.topic = s.name;
+  if (!s.yes && !request.dry_run &&
+      !confirmed_by_user(
+          forecast_text(delete_topic(depot, {s.name, {}, true, request.how}).report)))
+    throw client_error{{ec::not_allowed, "Topic " + s.name + " was not deleted."}};
+  print_deletion(c, delete_topic(depot, request));
   return status::done;
 }
 
@@ -389,7 +387,7 @@ void add_topic_commands(command_spec& app, context& c) {
       topic->add_subcommand("delete", "Delete a topic and all its messages, after confirmation");
   gone->add_option("TOPIC", s->name, "The topic")->required()->check(name_of_something());
   gone->add_flag("-y,--yes", s->yes, "Do not ask for confirmation");
-  add_argument(*gone, permanent_argument(s->how));
+  add_arguments(*gone, deletion_arguments(s->deletion));
   gone->footer("The topic goes to the trash, even if it is empty: see `waybill trash`. Its name is "
                "free at once.\n"
                "Example: waybill topic delete orders --yes");

@@ -40,33 +40,17 @@ std::string purged_text(const purge_settings& s, const purge_sums& all, const to
   return text;
 }
 
-/// The question for the user; empty: there is nothing to ask about.
-std::string purge_question(client& cluster, const purge_settings& s, const purge_sums& all) {
-  std::vector<std::string> parts;
-  for (const auto& each : all.groups)
-    if (each.messages + each.skipped > 0)
-      parts.push_back(counted(each.messages + each.skipped, "message") +
-                      (each.group.empty() ? " that no group has read" : " of group " + each.group));
-  if (all.history > 0)
-    parts.push_back(counted(all.history, "settled message") + " of its history");
-  if (parts.empty())
-    return {};
-  return "These messages of topic " + s.topic + " " + fate_text(cluster, s.topic, s.how) + ": " +
-         joined(parts, ", ") + ". " +
-         (all.undecided > 0 ? skipped_undecided_text(all.undecided) + " " : "") +
-         "(`waybill group seek` skips messages reversibly.)";
-}
-
 status purge(context& c, const purge_settings& s) {
   client depot = c.connect();
   const auto topic = depot.describe_topic(s.topic);
-  const undo_hint undo{c, depot, s.topic};
+  expect_trash(depot);
   const auto all = purge_topic(depot, s, topic, [&](const purge_sums& would_go) {
-    if (const auto question = s.yes ? "" : purge_question(depot, s, would_go);
-        !question.empty() && !confirmed_by_user(question))
+    if (!s.yes && !would_go.is_empty() &&
+        !confirmed_by_user(forecast_text(would_go.report) +
+                           " (`waybill group seek` skips messages reversibly.)"))
       throw client_error{{ec::not_allowed, "Nothing was purged."}};
   });
-  answer(c, purged_json(s, all), purged_text(s, all, topic) + (s.dry_run ? "" : undo.text()));
+  answer(c, purged_json(s, all), purged_text(s, all, topic) + undo_text(all.report));
   return status::done;
 }
 

@@ -33,14 +33,43 @@ std::string contents_text(const restored_item& what) {
 }
 
 std::string subject_of(const trash_item_info& item) {
-  if (item.kind == "queue")
+  const auto group = item.group.empty() ? "" : ", group " + item.group;
+  if (!item.queue.empty() && (item.partition || item.kind == "queue"))
     return "queue " + printable(item.queue, shown_name_max) +
            (item.vhost == amqp::default_vhost ? ""
-                                              : " in " + printable(item.vhost, shown_name_max));
-  if (!item.partition)
-    return "topic " + item.topic;
-  return partition_text(item.topic, *item.partition) +
-         (item.group.empty() ? "" : ", group " + item.group);
+                                              : " in " + printable(item.vhost, shown_name_max)) +
+           (item.group == amqp::queue_group ? "" : group);
+  return item.partition ? partition_text(item.topic, *item.partition) + group
+                        : "topic " + item.topic;
+}
+
+/// The node's advice names no option, because the console shows it too.
+std::string with_target_option(std::string advice) {
+  if (advice.ends_with("another name") || advice.ends_with("another topic"))
+    advice += " with --to";
+  return advice;
+}
+
+restore_report restore_or_advise(client& cluster, const restore_request& request) {
+  try {
+    return restore_from_trash(cluster, request);
+  } catch (const client_error& e) {
+    auto why = e.as_failure();
+    why.detail = with_target_option(std::move(why.detail));
+    throw client_error{why};
+  }
+}
+
+/// Explains each cause once.
+std::string causes_text(const std::vector<trash_item_info>& items) {
+  std::set<std::string> causes;
+  for (const auto& each : items)
+    causes.insert(each.cause);
+  std::string text;
+  for (const auto& each : causes)
+    if (const auto sentence = explain_trash_cause(each); !sentence.empty())
+      text += wrapped(each + ": " + std::string{sentence}, 0, 2) + "\n";
+  return text.empty() ? text : "\n" + text;
 }
 
 /// A removed group has an item in each partition. Those without messages share a line.
@@ -101,7 +130,7 @@ status list_trash(context& c, const trash_options& s) {
            minute_text(each.kept_until)});
   }
   print(c.json_wanted           ? lines
-        : !t.empty()            ? t.text()
+        : !t.empty()            ? t.text() + causes_text(found.items)
         : found.missing.empty() ? "The trash is empty.\n"
                                 : "");
   if (found.is_cut)
@@ -116,8 +145,8 @@ std::string outcome_text(const restore_outcome& outcome, const restore_request& 
                          empty_items& folded) {
   const auto& [item, restored, refusal] = outcome;
   if (refusal)
-    return paragraph("Item " + model::item_id(item) +
-                     " stays in the trash: " + sentence(printable(refusal->detail, 1'000)));
+    return paragraph("Item " + model::item_id(item) + " stays in the trash: " +
+                     sentence(with_target_option(printable(refusal->detail, 1'000))));
   const std::string verb = request.how.dry_run ? "Would restore " : "Restored ";
   const auto& to = request.how.to;
   if (!item.partition)
@@ -138,13 +167,11 @@ status restore_trash(context& c, restore_request request) {
   client cluster = c.connect();
   auto trial = request;
   trial.how.dry_run = true;
-  auto report = restore_from_trash(cluster, trial);
-  if (report.may_repeat)
-    c.err.note("Some of these messages may have been acknowledged, and are delivered again.");
-  if (report.is_for_all_groups)
-    c.err.note("Some of these messages return under new offsets, and every group gets them.");
+  auto report = restore_or_advise(cluster, trial);
+  for (const auto& each : restore_warnings(report))
+    c.err.note(each);
   if (!request.how.dry_run)
-    report = restore_from_trash(cluster, request);
+    report = restore_or_advise(cluster, request);
   std::string text;
   empty_items folded;
   for (const auto& each : report.items)
@@ -181,53 +208,26 @@ option_spec* add_trash_topic(command_spec& command, context& c, trash_options& s
 
 } // namespace
 
-std::string fate_text(client& cluster, const std::string& topic, disposal how) {
-  const bool has_trash =
-      how == disposal::to_trash && cluster.describe_topic(topic).retention.trash != milliseconds{0};
-  return has_trash ? "will go to the trash, as far as it has room" : "will be permanently deleted";
-}
-
-undo_hint::undo_hint(const context& c, client& cluster, std::string topic)
-    : cluster_{cluster}, topic_{std::move(topic)}, is_wanted_{!c.json_wanted} {
+void expect_trash(client& cluster) {
   if (auto why = admin::why_too_old(ask(cluster, model::find_nodes_request{})))
     throw client_error{*std::move(why)};
 }
 
-std::vector<trash_item_info> undo_hint::items() const {
-  try {
-    return is_wanted_ ? cluster_.list_trash(topic_).items : std::vector<trash_item_info>{};
-  } catch (const client_error& e) {
-    if (e.code() == ec::version_unsupported) // that node would delete for good
-      throw;
-    return {}; // the command works without the hint
-  }
+std::string forecast_text(const disposal_report& report) {
+  return report.says + (report.undo_says.empty() ? "" : " " + report.undo_says);
 }
 
-std::string undo_hint::text() const {
-  const auto all = items();
-  auto added = all;
-  std::erase_if(added, [this](const trash_item_info& each) {
-    return std::ranges::any_of(before_, [&each](const trash_item_info& old) {
-      return model::item_id(old) == model::item_id(each) && old.messages == each.messages &&
-             old.dead_letters == each.dead_letters;
-    });
-  });
-  if (added.empty())
-    return {};
-  const auto& group = added.front().group;
-  const auto is_of_group = [&group](const trash_item_info& each) { return each.group == group; };
-  auto command = "restore " + topic_;
-  if (all.size() > added.size()) {
-    if (added.size() == 1)
-      command += " --item " + model::item_id(added.front());
-    else if (!group.empty() && std::ranges::all_of(added, is_of_group) &&
-             std::ranges::count_if(all, is_of_group) == std::ssize(added))
-      command += " --group " + group;
-    else
-      command = "list " + topic_;
-  }
-  return "To undo this until " + minute_text(added.back().kept_until) + ": waybill trash " +
-         command + "\n";
+std::string undo_text(const disposal_report& report) {
+  return (report.undo_says.empty() ? "" : paragraph(report.undo_says)) +
+         (report.command.empty()
+              ? ""
+              : "To undo this until " + minute_text(report.until) + ": " + report.command + "\n");
+}
+
+void print_deletion(const context& c, const deletion_result& done) {
+  answer(c, done.answer,
+         paragraph(done.report.says) + undo_text(done.report) +
+             (done.answer.value("deleted", true) ? "" : "Nothing was changed.\n"));
 }
 
 void add_trash_commands(command_spec& app, context& c) {

@@ -98,15 +98,15 @@ WAYBILL_TABLE(
                      "own space"),
     });
 
-WAYBILL_TABLE(
-    shown_browsed, "BrowsedMessage", admin::contents_help,
-    {
-        WAYBILL_JSON(message, "*").except("transaction filter_error amqp"),
-        WAYBILL_JSON(body_bytes, "body_bytes", "Size of the whole body"),
-        WAYBILL_JSON(cut, "cut", "The body is truncated here"),
-        // Last, so that the released CSV columns keep their positions.
-        model::computed<&shown_browsed::message>("*").only("transaction filter_error amqp"),
-    });
+WAYBILL_TABLE(shown_browsed, "BrowsedMessage", admin::contents_help,
+              {
+                  WAYBILL_JSON(message, "*").except("transaction filter_error amqp discarded"),
+                  WAYBILL_JSON(body_bytes, "body_bytes", "Size of the whole body"),
+                  WAYBILL_JSON(cut, "cut", "The body is truncated here"),
+                  // Last, so that the released CSV columns keep their positions.
+                  model::computed<&shown_browsed::message>("*").only(
+                      "transaction filter_error amqp discarded"),
+              });
 WAYBILL_TABLE(shown_gap, "BrowseGap", "Messages that are no longer in the log",
               {
                   WAYBILL_JSON(partition, "partition"),
@@ -195,7 +195,7 @@ json answer_schemas() {
         admin::add_letter_move_schemas, admin::add_placement_schemas, admin::add_purge_schemas,
         admin::add_seek_schemas, admin::add_topic_note_schemas, admin::add_topic_schemas,
         admin::add_transaction_schemas, admin::add_trash_schemas, admin::add_upgrade_schemas,
-        admin::add_user_schemas, add_overview_schemas})
+        admin::add_user_schemas, admin::add_deletion_schemas, add_overview_schemas})
     add(all);
   all.add<session_answer, logout_answer, live_frame, job_answer, published_messages, leased_message,
           taken_messages, settled_leases, transaction_answer, transaction_page>();

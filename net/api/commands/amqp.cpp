@@ -3,6 +3,7 @@
 
 #include "net/admin/amqp_grants.hpp"
 #include "net/admin/amqp_queues.hpp"
+#include "net/admin/deletion.hpp"
 
 namespace waybill::api::commands {
 
@@ -144,9 +145,9 @@ reply delete_amqp_exchange(call& c) {
 reply delete_amqp_queue(call& c) {
   admin::amqp_removal request{c.required("queue")};
   c.read(admin::delete_queue_arguments(request));
-  if (!request.if_empty)
+  if (!is_dry(c) && !request.if_empty)
     c.confirm(request.name);
-  return json_of(admin::delete_queue(c.depot(), request));
+  return admin::delete_queue(c.depot(), request).answer;
 }
 
 } // namespace
@@ -164,7 +165,7 @@ endpoints amqp_endpoints() {
           {"listAmqpQueues", lane::asking, list_amqp_queues},
           {"describeAmqpQueue", lane::asking, get_amqp_queue},
           {"declareAmqpQueue", lane::asking, put_amqp_queue},
-          {"deleteAmqpQueue", lane::asking, delete_amqp_queue},
+          {"deleteAmqpQueue", lane::asking, delete_amqp_queue, effect::looks},
           {"listAmqpBindings", lane::asking, list_amqp_bindings},
           {"bindAmqp", lane::asking, bind_amqp},
           {"unbindAmqp", lane::asking, unbind_amqp}};

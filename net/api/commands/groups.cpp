@@ -1,6 +1,7 @@
 // Groups over HTTP: list, describe, why, set, try a filter, seek, seen, delete.
 #include "net/api/commands/parts.hpp"
 
+#include "net/admin/deletion.hpp"
 #include "net/admin/diagnosis.hpp"
 #include "net/admin/groups.hpp"
 #include "net/admin/seeking.hpp"
@@ -86,12 +87,13 @@ reply see_dropped(call& c) {
 }
 
 reply delete_group(call& c) {
-  const auto topic = c.name("topic"), group = c.name("group");
-  c.confirm(group);
-  auto how = disposal::to_trash;
-  c.read({admin::permanent_argument(how)});
-  return admin::delete_group(c.depot(), topic, admin::find_group(c.depot(), topic, group).name,
-                             how);
+  admin::deletion_request request{c.name("topic"), c.name("group")};
+  c.read(admin::deletion_arguments(request));
+  if (is_dry(c))
+    c.by()->require({need::kind::manage, request.topic});
+  else
+    c.confirm(request.group);
+  return admin::delete_group(c.depot(), request).answer;
 }
 
 } // namespace
@@ -104,7 +106,7 @@ endpoints group_endpoints() {
           {"tryFilter", lane::asking, try_group_filter},
           {"seekGroup", lane::asking, seek_group, effect::looks},
           {"seeDropped", lane::asking, see_dropped},
-          {"deleteGroup", lane::asking, delete_group}};
+          {"deleteGroup", lane::asking, delete_group, effect::looks}};
 }
 
 } // namespace waybill::api::commands

@@ -54,8 +54,7 @@ json shown_message(const call& c, const std::string& topic, browsed_message m,
     m.body.resize(end);
   }
   const bool is_cut = c.node().shows_bodies && whole > body_max;
-  const admin::browsed_view view{admin::view_of(topic, m), m.settled,
-                                 admin::uncommitted_word(m.transaction), m.filter_error};
+  const auto view = admin::browsed_view_of(topic, m);
   return without_hidden(c, json_of(shown_browsed{view, whole, is_cut}));
 }
 

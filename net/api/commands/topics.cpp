@@ -2,6 +2,7 @@
 #include "net/api/commands/parts.hpp"
 
 #include "net/admin/definitions/apply.hpp"
+#include "net/admin/deletion.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/topic_notes.hpp"
 
@@ -57,11 +58,13 @@ reply release_producer(call& c) {
 }
 
 reply delete_topic(call& c) {
-  const auto name = c.name("topic");
-  c.confirm(name);
-  auto how = disposal::to_trash;
-  c.read({admin::permanent_argument(how)});
-  return admin::delete_topic(c.depot(), name, how);
+  admin::deletion_request request{c.name("topic")};
+  c.read(admin::deletion_arguments(request));
+  if (is_dry(c))
+    c.by()->require({need::kind::manage, request.topic});
+  else
+    c.confirm(request.topic);
+  return admin::delete_topic(c.depot(), request).answer;
 }
 
 } // namespace
@@ -72,7 +75,7 @@ endpoints topic_endpoints() {
           {"setTopic", lane::asking, set_topic, effect::looks},
           {"purgeTopic", lane::asking, purge_topic, effect::looks},
           {"releaseProducer", lane::asking, release_producer},
-          {"deleteTopic", lane::asking, delete_topic}};
+          {"deleteTopic", lane::asking, delete_topic, effect::looks}};
 }
 
 } // namespace waybill::api::commands

@@ -7,7 +7,7 @@ namespace {
 
 reply list_all_trash(call& c) { return json_of(c.depot().list_trash()); }
 
-reply list_trash_of_topic(call& c) { return json_of(c.depot().list_trash(c.name("topic"))); }
+reply list_trash_of_topic(call& c) { return admin::topic_trash_json(c.depot(), c.name("topic")); }
 
 reply restore_trash(call& c) {
   admin::restore_request request{c.name("topic")};

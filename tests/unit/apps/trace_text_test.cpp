@@ -1,5 +1,7 @@
 // The life of a message, for people and for programs.
 #include "apps/waybill/audit/trace_text.hpp"
+#include "net/admin/outcomes.hpp"
+#include "storage/model/trash.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -100,6 +102,39 @@ TEST_CASE("a trace does not say settled of a group that never had the message") 
   CHECK(trace_text("orders", 0, t).find(began_behind) == std::string::npos);
   t.steps.back() = step(6s, "left-out"); // it may have had it then
   CHECK(trace_text("orders", 0, t).find(began_behind) == std::string::npos);
+}
+
+TEST_CASE("a trace says how a group has settled a message") {
+  const auto outcome_after = [](std::initializer_list<trace_step> steps) {
+    message_trace t;
+    t.steps = steps;
+    t.groups = {{"billing", "settled"}};
+    return trace_json("orders", 0, t)["groups"][0].value("outcome", "");
+  };
+  const auto own = [](const std::string& what, const std::string& why = {}) {
+    auto made = of_group(step(0ms, what), 1, why);
+    made.reason = why;
+    return made;
+  };
+  const auto purge = own("skipped", "purged"), ack = own("acked");
+  CHECK(outcome_after({}).empty());
+  CHECK(outcome_after({purge}) == "purged");
+  CHECK(outcome_after({purge, own("restored"), ack}) == "acknowledged");
+  CHECK(outcome_after({own("skipped")}) == "skipped");
+  CHECK(outcome_after({own("dropped-unread")}) == "dropped");
+  CHECK(outcome_after({own("dead", "expired"), own("purged")}) == "expired");
+  CHECK(outcome_after({own("dead", "nack"), own("trashed", "rejected")}) == "rejected");
+  CHECK(outcome_after({ack, own("trashed", "filter")}) == "acknowledged");
+}
+
+TEST_CASE("every cause of a discard has an explanation and an outcome") {
+  for (auto number = static_cast<int>(discard_cause::seek);
+       number <= static_cast<int>(discard_cause::rejected); ++number) {
+    const auto name = cause_name(static_cast<discard_cause>(number));
+    INFO(name);
+    CHECK_FALSE(explain_trash_cause(name).empty());
+    CHECK(outcome_of_cause(name) != "discarded");
+  }
 }
 
 TEST_CASE("a step of a kind that is not known here keeps its name") {
