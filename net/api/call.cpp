@@ -114,7 +114,7 @@ std::string call::link_with(const parameters& changed) const {
 
 void call::confirm(const std::string& name) const {
   if (text("confirm") != name)
-    throw bad_argument("this cannot be undone: repeat it with confirm=" + name);
+    throw bad_argument("this needs a confirmation: repeat it with confirm=" + name);
 }
 
 } // namespace waybill::api

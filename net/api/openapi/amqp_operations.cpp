@@ -103,7 +103,7 @@ void add_amqp_operations(operation_table& table) {
            "Delete a queue with its messages and bindings")
       .with_query(admin::delete_queue_arguments(removal))
       .confirmed("The queue's name; not needed with if_empty")
-      .returns("AmqpDeleted");
+      .returns("AmqpQueueDeleted");
   table.add("GET /v1/amqp/bindings", "listAmqpBindings", "List the bindings")
       .with_query(admin::list_bindings_arguments(only))
       .with_query(check_grants_parameter())

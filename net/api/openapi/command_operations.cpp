@@ -2,6 +2,7 @@
 // only so that their tables can be made.
 #include "net/api/openapi/operation.hpp"
 
+#include "net/admin/deletion.hpp"
 #include "net/admin/requests.hpp"
 
 namespace waybill::api {
@@ -27,6 +28,7 @@ void add_topic_operations(operation_table& table) {
   table.tag = "topics";
   admin::topic_request topic;
   admin::purge_wish purge;
+  admin::deletion_request deletion;
   table
       .add("GET /v1/topics/{topic}", "describeTopic",
            "Describe a topic, its partitions and its groups' lag, as the leaders currently report "
@@ -41,10 +43,8 @@ void add_topic_operations(operation_table& table) {
            "Set a topic's number of replicas and its retention")
       .with_body(admin::set_topic_arguments(topic))
       .returns("SetTopicAnswer");
-  table
-      .add("DELETE /v1/topics/{topic}", "deleteTopic",
-           "Delete a topic; unless it is empty, it goes to the trash")
-      .with_query({admin::permanent_argument(purge.how)})
+  table.add("DELETE /v1/topics/{topic}", "deleteTopic", "Delete a topic, which goes to the trash")
+      .with_query(admin::deletion_arguments(deletion))
       .confirmed("The topic's name")
       .returns("DeleteTopicAnswer");
   table
@@ -65,7 +65,7 @@ void add_group_operations(operation_table& table) {
   admin::group_request group;
   admin::filter_request filter;
   admin::seek_wish seek;
-  disposal how{};
+  admin::deletion_request deletion;
   table
       .add("GET /v1/topics/{topic}/groups", "listGroupsOfTopic",
            "List a topic's groups, as the leaders currently report them")
@@ -88,7 +88,7 @@ void add_group_operations(operation_table& table) {
   table
       .add("DELETE /v1/topics/{topic}/groups/{group}", "deleteGroup",
            "Delete a group, with its position and its dead letters")
-      .with_query({admin::permanent_argument(how)})
+      .with_query(admin::deletion_arguments(deletion))
       .confirmed("The group's name")
       .returns("DeleteGroupAnswer");
   table
@@ -155,7 +155,7 @@ void add_trash_operations(operation_table& table) {
   table
       .add("GET /v1/topics/{topic}/trash", "listTrashOfTopic",
            "List a topic's trash, and the deleted topics that had its name")
-      .returns("TrashListing");
+      .returns("TopicTrash");
   table
       .add("POST /v1/topics/{topic}/trash/restore", "restoreTrash",
            "Restore a topic's discarded messages, or a deleted topic or queue")
