@@ -211,7 +211,7 @@ export const questions: Tests = {
     await press(page.getByRole("dialog"), "Change");
     await sees(card(page, "Settings"), "are kept for 2h");
     await answer("Purge", "Type", "trial", "Purge the messages");
-    await sees(card(page, "Danger zone"), "purged");
+    await sees(page.getByRole("complementary", { name: "Undo" }), "purged");
     await answer("Delete topic", "Type", "trial", "Delete the topic");
     await page.waitForURL("**/topics");
     await until("the topic is gone", async () => !(await depot.bash("waybill topic list")).includes("trial"));
@@ -228,10 +228,10 @@ export const questions: Tests = {
     await page.goto(`${depot.origin}/topics/slips`);
     await answer("Purge", "Purge the messages");
     await press(undo, "Undo");
-    await sees(undo, "Undone: 3 messages restored.");
+    await sees(undo, "Undone: 3 messages restored to slips.");
     await answer("Delete topic", "Delete the topic");
-    await sees(undo, "The topic slips is in the trash.");
-    await undo.getByRole("link", { name: "Trash" }).click();
+    await sees(undo, "Topic slips was deleted.");
+    await undo.getByRole("link", { name: "trash" }).click();
     await press(page.getByRole("row", { name: /slips/ }), "Restore …");
     await press(page.getByRole("dialog"), "Restore");
     await sees(page.getByRole("main"), "of slips: 3 messages restored.");

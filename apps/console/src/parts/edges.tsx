@@ -49,9 +49,10 @@ const gatewayColumns: Column<Gateway>[] = [
   { title: "Since", look: "number", cell: (row) => <Time at={row.since} /> },
 ];
 
-const dropColumns: Column<{ reason: Reason; messages: number }>[] = [
+const dropColumns: Column<{ reason: Reason; messages: number; restored: number }>[] = [
   { title: "Reason", cell: (row) => row.reason },
   { title: "Messages", look: "number", cell: (row) => <Count of={row.messages} /> },
+  { title: "Restored", look: "number", cell: (row) => <Count of={row.restored} /> },
   { title: "Meaning", look: "wide", cell: (row) => meanings[row.reason] },
 ];
 
@@ -70,8 +71,8 @@ export function EdgeCards({ edges }: { edges: Edges }) {
     .flatMap(({ node, since, gateways }) => gateways.map((each) => ({ ...each, node, since })))
     .filter((row) => row.confirmed + row.stored + row.missing > 0);
   const drops = (Object.keys(meanings) as Reason[])
-    .map((reason) => ({ reason, messages: edges.dropped[reason] }))
-    .filter((row) => row.messages > 0);
+    .map((reason) => ({ reason, messages: edges.still_dropped[reason], restored: edges.restored[reason] }))
+    .filter((row) => row.messages + row.restored > 0);
   return (
     <>
       <Card title="Confirmed and stored">

@@ -1,69 +1,101 @@
-// After a purge or a deletion, a bar offers to bring back what has just gone to the trash.
+// After a purge or a deletion, a bar says what the node has done, and offers to bring back what it has kept.
+import { useEffect } from "preact/hooks";
 import { linkTo } from "../data/address";
-import { at, read, send, type Schema } from "../data/api";
+import { send, type Schema } from "../data/api";
 import { Cell, useCell } from "../data/cell";
 import { counted } from "../text/units";
-import { Button, useWork } from "./forms";
+import { Button, enteredIn, Field, useWork } from "./forms";
 import { Trouble } from "./layout";
+import { Foreign, Time } from "./text";
 
 type Item = Schema["TrashItem"];
 
-/** Without items, it only tells. */
-const offer = new Cell<{ words: string; items: Item[] } | undefined>(undefined);
-
-const itemsOf = (topic: string): Promise<Item[]> =>
-  read(at("/v1/topics/{topic}/trash", { topic })).then(
-    ({ items }) => items,
-    () => [],
-  );
-
-const stateOf = ({ item, messages, dead_letters }: Item) => `${item} ${messages} ${dead_letters}`;
-
-/** `missing` has a sentence for each thing that has not come back. @throws Refusal */
-export async function restore({ topic, item }: Item, to?: string): Promise<{ messages: number; missing: string[] }> {
-  const done = await send("post", "/v1/topics/{topic}/trash/restore", { topic }, { item, to });
-  return { messages: done.restored + done.dead_letters, missing: done.missing };
+interface Offer extends Partial<Schema["Disposal"]> {
+  key: number;
+  says: string;
+  /** Those that are still in the trash. */
+  items: Item[];
+  restored: number;
+  missing: string[];
+  undone?: () => void;
 }
 
-/** Does the work, and offers to undo it if it has added items with such a cause to the topic’s trash. */
-export async function undoable<T>(topic: string, cause: RegExp, words: string, work: () => Promise<T>): Promise<T> {
-  const before = (await itemsOf(topic)).map(stateOf);
-  const outcome = await work();
-  const items = (await itemsOf(topic)).filter((each) => cause.test(each.cause) && !before.includes(stateOf(each)));
-  offer.set(items.length > 0 ? { words, items: items.reverse() } : undefined);
-  return outcome;
+/** The newest first. */
+const offers = new Cell<Offer[]>([]);
+let lastKey = 0;
+
+const dismiss = (isMeant: (offer: Offer) => boolean) => offers.set(offers.value.filter((each) => !isMeant(each)));
+
+/** Earlier answers stay for as long as they can be undone. */
+export function offerUndo({ disposal }: { disposal: Schema["Disposal"] }, undone?: () => void): void {
+  dismiss((each) => each.items.length === 0);
+  offers.set([{ ...disposal, key: ++lastKey, restored: 0, missing: [], undone }, ...offers.value]);
+}
+
+/** The topic’s trash has been emptied. */
+export const withdrawUndo = (topic: string) => dismiss((each) => each.items[0]?.topic === topic);
+
+/** `missing` has a sentence for each thing that has not come back. @throws Refusal */
+export async function restore(
+  { topic, queue, item }: Item,
+  to?: string,
+): Promise<{ messages: number; missing: string[] }> {
+  const done = await send("post", "/v1/topics/{topic}/trash/restore", { topic }, { item, to });
+  const messages = done.restored + done.dead_letters;
+  const withoutItem = (offer: Offer): Offer => {
+    const items = offer.items.filter((each) => each.topic !== topic || each.item !== item);
+    if (items.length === offer.items.length) return offer;
+    const [restored, missing] = [offer.restored + messages, [...offer.missing, ...done.missing]];
+    if (items.length > 0) return { ...offer, items, restored, missing };
+    offer.undone?.();
+    const says = `Undone: ${counted(restored, "message")} restored to ${to ?? queue ?? topic}.`;
+    return { key: offer.key, says, items, restored, missing };
+  };
+  offers.set(offers.value.map(withoutItem));
+  return { messages, missing: done.missing };
+}
+
+function Offered({ offer }: { offer: Offer }) {
+  const { key, says, undo_says, missing, until, items } = offer;
+  const work = useWork();
+  const undo = (event: Event) => {
+    const { to } = enteredIn(event);
+    work.start(async () => {
+      for (const each of items) await restore(each, to);
+    });
+  };
+  const needsName = ["topic_exists", "bad_name"].includes(work.problem?.code ?? "");
+  return (
+    <li>
+      <span class="grows" role="status">
+        <Foreign text={[says, undo_says ?? [], missing].flat().join(" ")} />{" "}
+        {until && (
+          <span class="quiet">
+            In the <a href={linkTo("trash")}>trash</a> until <Time at={until} />.
+          </span>
+        )}
+      </span>
+      <Trouble problem={work.problem} />
+      <form class="row fields" onSubmit={undo}>
+        {needsName && <Field label="Another name" name="to" required />}
+        {items.length > 0 && <Button look="main">{needsName ? "Restore" : "Undo"}</Button>}
+        <Button onClick={() => dismiss((each) => each.key === key)}>Dismiss</Button>
+      </form>
+    </li>
+  );
 }
 
 export function UndoBar() {
-  const shown = useCell(offer);
-  const work = useWork();
-  if (!shown) return null;
-  const undo = async () => {
-    let messages = 0;
-    const missing: string[] = [];
-    for (const [done, each] of shown.items.entries()) {
-      const back = await restore(each);
-      messages += back.messages;
-      missing.push(...back.missing);
-      offer.set({ ...shown, items: shown.items.slice(done + 1) });
-    }
-    offer.set({ words: [`Undone: ${counted(messages, "message")} restored.`, ...missing].join(" "), items: [] });
-  };
+  const all = useCell(offers);
+  useEffect(() => () => offers.set([]), []); // the next user is not to see them
+  if (all.length === 0) return null;
   return (
-    <aside class="card" aria-label="Undo">
-      <div class="row">
-        <span role="status">{shown.words}</span>
-        {shown.items.length > 0 && (
-          <>
-            <Button look="main" onClick={() => work.start(undo)}>
-              Undo
-            </Button>
-            <a href={linkTo("trash")}>Trash</a>
-          </>
-        )}
-        <Button onClick={() => offer.set(undefined)}>Dismiss</Button>
-      </div>
-      <Trouble problem={work.problem} />
+    <aside class="card undo" aria-label="Undo">
+      <ul class="list">
+        {all.map((offer) => (
+          <Offered key={offer.key} offer={offer} />
+        ))}
+      </ul>
     </aside>
   );
 }

@@ -2,14 +2,16 @@
 import { go, linkTo } from "../data/address";
 import { send } from "../data/api";
 import { whyNot } from "../data/rights";
+import { Forecast } from "../parts/forecast";
 import { Action, type Entered } from "../parts/forms";
-import { undoable } from "../parts/undo";
+import { offerUndo } from "../parts/undo";
 
 export function GroupRemoval({ topic, group }: { topic: string; group: string }) {
-  const remove = ({ confirm }: Entered) =>
-    undoable(topic, /^group-deleted$/, `The group ${group} is in the trash.`, () =>
-      send("delete", "/v1/topics/{topic}/groups/{group}", { topic, group, confirm }),
-    ).then(() => go(linkTo("topic", { topic })));
+  const path = "/v1/topics/{topic}/groups/{group}";
+  const remove = async ({ confirm }: Entered) => {
+    offerUndo(await send("delete", path, { topic, group, confirm }));
+    go(linkTo("topic", { topic }));
+  };
   return (
     <li>
       <span class="grows">Delete the group, and keep the topic.</span>
@@ -21,7 +23,7 @@ export function GroupRemoval({ topic, group }: { topic: string; group: string })
         whyNot={whyNot("manage", { topic })}
         run={remove}
       >
-        <p>Its offsets and dead letters are deleted. Messages that no other group needs may be deleted too.</p>
+        <Forecast ask={() => send("delete", path, { topic, group, dry_run: true })} />
       </Action>
     </li>
   );

@@ -1,15 +1,16 @@
 // What can be done with the selected dead letters: try one, dry run, redrive, move to another topic, save, delete.
 import { useState } from "preact/hooks";
-import { change, type Names } from "../data/address";
+import { address, change, type Names } from "../data/address";
 import { at, read, Refusal, send, session, type Answered, type Link, type Schema } from "../data/api";
 import { lacks, whyNot } from "../data/rights";
 import { Said } from "../parts/figures";
+import { Forecast } from "../parts/forecast";
 import { Action, Button, Field, numberIn, useWork, type Entered } from "../parts/forms";
 import { showJob } from "../parts/job";
 import { Trouble } from "../parts/layout";
 import { Save } from "../parts/table";
 import { Command, Quoted } from "../parts/text";
-import { undoable } from "../parts/undo";
+import { offerUndo } from "../parts/undo";
 import { command } from "../text/foreign";
 import { counted, span } from "../text/units";
 import {
@@ -40,6 +41,20 @@ const queryOf = ({ filter, except, ids }: Selection) => (ids.length > 0 ? { ids 
 function started(job: Schema["Job"]): void {
   selectAll(false);
   showJob(job);
+}
+
+/** The job may outlast its screen, and says only at its end what the trash has kept. */
+async function offerUndoOf(job: Schema["Job"], moved: () => void): Promise<void> {
+  while (job.state === "running") {
+    await new Promise((again) => setTimeout(again, 400));
+    job = await read(at("/v1/jobs/{job}", { job: job.id }));
+  }
+  const disposal = job.summary && "disposal" in job.summary && job.summary.disposal;
+  if (!disposal) return;
+  offerUndo({ disposal }, () => {
+    if (address.value.searchParams.get("job") === job.id) change({ job: null });
+    moved();
+  });
 }
 
 /** Redrives the first selected dead letter, and has the screen follow its trace. */
@@ -145,10 +160,14 @@ export function LetterMoves(props: Props) {
   const those = count === undefined ? "all matching dead letters" : counted(count, "dead letter");
   const sendAll = ({ rate, to }: Entered) => redrive(place, { ...selected, rate: numberIn(rate), to }).then(started);
   const dryRun = () => redrive(place, { ...selected, dry_run: true }).then(showJob);
-  const purge = ({ confirm }: Entered) =>
-    undoable(topic, /^dead-letter-purge$/, `The deleted dead letters of ${group} are in the trash.`, () =>
-      send("post", `${list}/purge`, { topic, group, confirm }, { ...selected, wait: "3s" }),
-    ).then(started);
+  const purge = async ({ confirm }: Entered) => {
+    const job = await send("post", `${list}/purge`, { topic, group, confirm }, { ...selected, wait: "3s" });
+    started(job);
+    offerUndoOf(job, props.moved).catch(() => {}); // the job’s card shows a node that has stopped answering
+  };
+  const forecast = async () => ({
+    disposal: (await read(at("/v1/topics/{topic}/trash", { topic }))).dead_letter_disposal,
+  });
   return (
     <>
       <div class="row" role="group" aria-label="Actions on the selection">
@@ -182,7 +201,7 @@ export function LetterMoves(props: Props) {
             run={purge}
           >
             <Selected {...props} />
-            <p>The group {group} will not get them. They can be restored for as long as the trash keeps them.</p>
+            <Forecast ask={forecast} />
             <p>
               <Saving {...props} format="ndjson" words="Save them first" />
             </p>

@@ -6,12 +6,12 @@ import { useAsked, useLive } from "../data/live";
 import { whyMissing, whyNot } from "../data/rights";
 import { Optional, tableText } from "../parts/amqp";
 import { AsOf, Dead, EmptyIn, Missing, Rate, Waited } from "../parts/figures";
+import { Forecast } from "../parts/forecast";
 import { Action } from "../parts/forms";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
 import { Table, type Column } from "../parts/table";
-import { Count, Foreign, None, State } from "../parts/text";
-import { undoable } from "../parts/undo";
-import { counted } from "../text/units";
+import { Count, Foreign, None } from "../parts/text";
+import { offerUndo } from "../parts/undo";
 import { GroupConsumers } from "./clients";
 import { Diagnosis } from "./diagnosis";
 import { GroupHistory } from "./group";
@@ -36,13 +36,13 @@ export const DeleteQueue = ({
     verb="Delete the queue"
     confirm={name}
     whyNot={exclusive ? "An exclusive queue ends with its connection." : whyNot("manage", { topic })}
-    run={({ confirm }) =>
-      undoable(topic, /^queue-deleted$/, "The deleted queue is in the trash.", () =>
-        send("delete", "/v1/amqp/queues/{queue}", { queue: name, vhost, confirm }),
-      ).then(changed)
-    }
+    run={async ({ confirm }) => {
+      const done = await send("delete", "/v1/amqp/queues/{queue}", { queue: name, vhost, confirm });
+      offerUndo(done);
+      changed(done);
+    }}
   >
-    <p>Its messages, dead letters and bindings are deleted, and its consumers are cancelled.</p>
+    <Forecast ask={() => send("delete", "/v1/amqp/queues/{queue}", { queue: name, vhost, dry_run: true })} />
   </Action>
 );
 
@@ -157,25 +157,14 @@ function EffectivePolicy({ queue: { policies, vhost } }: { queue: Details }) {
 
 function Removal({ queue }: { queue: Details }) {
   const { name, topic, vhost } = queue;
-  const [purged, setPurged] = useState<Schema["TopicPurged"]>();
-  const purge = async () =>
-    setPurged(
-      await undoable(topic, /^purge$/, "The purged messages are in the trash.", () =>
-        send("post", "/v1/topics/{topic}/purge", { topic, confirm: topic }, { group }),
-      ),
-    );
+  const purge = (dry_run: boolean) =>
+    send("post", "/v1/topics/{topic}/purge", { topic, confirm: topic }, { group, dry_run });
   const isFixed = queue.exclusive || queue.type === "stream";
   return (
     <Card title="Danger zone">
       <ul class="list">
         <li>
-          <span class="grows" role="status">
-            {purged ? (
-              <State tone="good">{counted(purged.purged, "message")} purged.</State>
-            ) : (
-              "Delete the ready and the delayed messages, and keep the queue."
-            )}
-          </span>
+          <span class="grows">Delete the ready and the delayed messages, and keep the queue.</span>
           <Action
             label="Purge"
             look="emptying"
@@ -187,9 +176,9 @@ function Removal({ queue }: { queue: Details }) {
                 ? "A stream cannot be purged, and an exclusive queue only by its connection."
                 : whyNot("manage", { topic })
             }
-            run={purge}
+            run={() => purge(false).then(offerUndo)}
           >
-            <p>No consumer will get the messages that are ready or delayed now. The queue still accepts new ones.</p>
+            <Forecast ask={() => purge(true)} />
           </Action>
         </li>
         <li>

@@ -1,41 +1,25 @@
 // Purging and deleting a topic.
-import { useState } from "preact/hooks";
 import { go, linkTo } from "../data/address";
-import { send, type Schema } from "../data/api";
+import { send } from "../data/api";
 import { whyNot } from "../data/rights";
-import { skippedUndecided } from "../parts/figures";
+import { Forecast } from "../parts/forecast";
 import { Action, type Entered } from "../parts/forms";
 import { Card } from "../parts/layout";
-import { State } from "../parts/text";
-import { undoable } from "../parts/undo";
-import { counted } from "../text/units";
+import { offerUndo } from "../parts/undo";
 
 export function TopicRemoval({ topic }: { topic: string }) {
-  const [purged, setPurged] = useState<Schema["TopicPurged"]>();
   const asked = { confirm: topic, whyNot: whyNot("manage", { topic }) };
   const purge = async ({ confirm }: Entered) =>
-    setPurged(
-      await undoable(topic, /^purge$/, `The purged messages of ${topic} are in the trash.`, () =>
-        send("post", "/v1/topics/{topic}/purge", { topic, confirm }, {}),
-      ),
-    );
-  const remove = ({ confirm }: Entered) =>
-    undoable(topic, /^topic-deleted$/, `The topic ${topic} is in the trash.`, () =>
-      send("delete", "/v1/topics/{topic}", { topic, confirm }),
-    ).then(() => go(linkTo("topics")));
+    offerUndo(await send("post", "/v1/topics/{topic}/purge", { topic, confirm }, {}));
+  const remove = async ({ confirm }: Entered) => {
+    offerUndo(await send("delete", "/v1/topics/{topic}", { topic, confirm }));
+    go(linkTo("topics"));
+  };
   return (
     <Card title="Danger zone">
       <ul class="list">
         <li>
-          <span class="grows" role="status">
-            {purged === undefined ? (
-              "Delete the messages, and keep the topic and its groups."
-            ) : (
-              <State tone="good">
-                {counted(purged.purged, "message")} purged.{skippedUndecided(purged.undecided)}
-              </State>
-            )}
-          </span>
+          <span class="grows">Delete the messages, and keep the topic and its groups.</span>
           <Action
             label="Purge"
             look="emptying"
@@ -44,7 +28,7 @@ export function TopicRemoval({ topic }: { topic: string }) {
             run={purge}
             {...asked}
           >
-            <p>No group will get the messages that are ready or undecided now. The topic still accepts new ones.</p>
+            <Forecast ask={() => send("post", "/v1/topics/{topic}/purge", { topic }, { dry_run: true })} />
           </Action>
         </li>
         <li>
@@ -56,10 +40,7 @@ export function TopicRemoval({ topic }: { topic: string }) {
             run={remove}
             {...asked}
           >
-            <p>
-              Its messages, groups and dead letters are deleted on every node. They can be restored for as long as the
-              trash keeps them.
-            </p>
+            <Forecast ask={() => send("delete", "/v1/topics/{topic}", { topic, dry_run: true })} />
           </Action>
         </li>
       </ul>

@@ -4,11 +4,12 @@ import { at, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
 import { Said } from "../parts/figures";
+import { DryRun } from "../parts/forecast";
 import { Action, Field, type Entered } from "../parts/forms";
 import { Empty, Notice, Screen, When } from "../parts/layout";
 import { Table, type Column } from "../parts/table";
 import { Count, Foreign, None, State, Time } from "../parts/text";
-import { restore } from "../parts/undo";
+import { restore, withdrawUndo } from "../parts/undo";
 import { counted } from "../text/units";
 
 type Row = Schema["TrashItem"];
@@ -18,57 +19,80 @@ const shownMost = 200;
 
 function Choices({ row, changed }: { row: Row; changed: (words: string) => void }) {
   const { topic, item, partition, group } = row;
+  const name = row.queue ?? topic;
   const mayNot = whyNot("manage", { topic });
   const bringBack = async ({ to }: Entered) => {
     const { messages, missing } = await restore(row, to);
-    changed([`Item ${item} of ${topic}: ${counted(messages, "message")} restored.`, ...missing].join(" "));
+    changed([`Item ${item} of ${name}: ${counted(messages, "message")} restored.`, ...missing].join(" "));
   };
-  const empty = async ({ confirm }: Entered) => {
-    const { emptied } = await send("delete", "/v1/topics/{topic}/trash", { topic, confirm });
-    changed(`${counted(emptied, "item")} of ${topic} permanently deleted.`);
+  const empty = async () => {
+    const { emptied } = await send("delete", "/v1/topics/{topic}/trash", { topic, confirm: topic });
+    withdrawUndo(topic);
+    changed(`${counted(emptied, "item")} of ${name} permanently deleted.`);
   };
   return (
     <div class="row">
       <Action
         label="Restore"
-        title={`Restore item ${item} of ${topic}`}
+        title={`Restore item ${item} of ${name}`}
         verb="Restore"
         whyNot={mayNot && row.kind === "dead-letters" ? whyNot("consume", { topic, group: group ?? "" }) : mayNot}
         run={bringBack}
       >
-        {partition === null ? (
-          <p>It comes back with its groups, if its name is free.</p>
-        ) : (
-          <p>The messages are delivered again. Some that were acknowledged may be among them.</p>
-        )}
+        <DryRun ask={() => send("post", "/v1/topics/{topic}/trash/restore", { topic }, { item, dry_run: true })}>
+          {({ restored, dead_letters, warnings, missing }) => (
+            <>
+              <p>
+                This brings back {["messages", "dead-letters"].includes(row.kind) || `the ${row.kind}, with `}
+                {counted(restored, "message")} and {counted(dead_letters, "dead letter")}.
+              </p>
+              {[...warnings, ...missing].map((each) => (
+                <Notice>
+                  <Said text={each} />
+                </Notice>
+              ))}
+            </>
+          )}
+        </DryRun>
         <Field label={partition === null ? "Another name (optional)" : "To another topic (optional)"} name="to" />
       </Action>
       <Action
         label="Empty"
-        title={`Empty the trash of ${topic}`}
+        title={`Empty the trash of ${name}`}
         verb="Delete permanently"
-        confirm={topic}
+        confirm={name}
         whyNot={mayNot}
         run={empty}
       >
-        <p>All items of {topic} are deleted, not only this one. This cannot be undone.</p>
+        <p>
+          All items of <Foreign text={name} /> are deleted, not only this one. This cannot be undone.
+        </p>
       </Action>
     </div>
   );
 }
 
+/** A queue has one partition, and is named as it was declared. */
+function originOf({ topic, queue, vhost, partition }: Row): string {
+  if (queue) return vhost === "/" ? queue : `${queue} in ${vhost}`;
+  return partition === null ? topic : `${topic}/${partition}`;
+}
+
 const columnsOf = (changed: (words: string) => void): Column<Row>[] => [
-  {
-    title: "From",
-    cell: ({ topic, queue, partition }) => (
-      <Foreign text={partition === null ? (queue ?? topic) : `${topic}/${partition}`} />
-    ),
-  },
+  { title: "From", cell: (row) => <Foreign text={originOf(row)} /> },
   { title: "What", cell: (row) => row.kind.replace("-", " ") },
   { title: "Group", cell: (row) => row.group ?? <None /> },
   { title: "Messages", look: "number", cell: (row) => <Count of={row.messages} /> },
   { title: "Dead letters", look: "number", cell: (row) => <Count of={row.dead_letters} /> },
-  { title: "Cause", cell: (row) => row.cause },
+  {
+    title: "Cause",
+    cell: (row) => (
+      <>
+        {row.cause}
+        <p class="quiet cause-text">{row.explanation}</p>
+      </>
+    ),
+  },
   { title: "By", cell: (row) => (row.by ? <Foreign text={row.by} /> : <None />) },
   { title: "Discarded", cell: (row) => <Time at={row.discarded} /> },
   { title: "Kept until", cell: (row) => <Time at={row.until} /> },
@@ -81,7 +105,13 @@ export function Trash() {
   return (
     <Screen title="Trash">
       <div class="card">
-        <p role="status">{lastChange && <State tone="good">{lastChange}</State>}</p>
+        <p role="status">
+          {lastChange && (
+            <State tone="good">
+              <Foreign text={lastChange} />
+            </State>
+          )}
+        </p>
         <When known={known}>
           {({ items, missing }) => (
             <>
