@@ -10,14 +10,24 @@ import { Foreign, MessageLink, msOf, None, State, Time, type Tone } from "./text
 
 type Trace = Schema["MessageTrace"];
 
-const standings: Record<Trace["groups"][number]["now"], [Tone, string]> = {
+type Standing = Trace["groups"][number];
+
+const standings: Record<Standing["now"], [Tone, string]> = {
   ready: ["plain", "ready"],
   out: ["plain", "unacked"],
   delayed: ["warning", "delayed"],
   undecided: ["warning", "undecided"],
   "dead-letter": ["bad", "dead letter"],
-  settled: ["good", "done"],
+  settled: ["plain", "settled"],
 };
+
+/** Only an acknowledgement is good news. */
+function shownStanding({ now, outcome }: Standing): [Tone, string] {
+  if (!outcome) return standings[now];
+  if (outcome === "acknowledged") return ["good", "done"];
+  const isAsMeant = ["filtered", "redriven", "moved", "rolled-back", "not-received"].includes(outcome);
+  return [isAsMeant ? "plain" : "warning", outcome.replaceAll("-", " ")];
+}
 
 /** A trace costs the leader a read of its log. So one that `follows` does so for a while alone, ever more slowly. */
 export function useTrace(id: string, { round, follows }: { round?: number; follows?: boolean }): Known<Trace> {
@@ -50,15 +60,19 @@ export function Life({ trace }: { trace: Trace }) {
   return (
     <>
       <ul class="row standings" aria-label="State in each group">
-        {trace.groups.map(({ group, now }) => (
-          <li>
-            <a href={linkTo(now === "dead-letter" ? "letters" : "group", { topic, group })}>{group}</a>{" "}
-            <State tone={standings[now][0]}>{standings[now][1]}</State>
-          </li>
-        ))}
+        {trace.groups.map((each) => {
+          const { group, now } = each;
+          const [tone, words] = shownStanding(each);
+          return (
+            <li>
+              <a href={linkTo(now === "dead-letter" ? "letters" : "group", { topic, group })}>{group}</a>{" "}
+              <State tone={tone}>{words}</State>
+            </li>
+          );
+        })}
       </ul>
       {!trace.in_log && (
-        <Notice>It has been deleted from the log, because every group was done with it or by retention.</Notice>
+        <Notice>It has been deleted from the log: every group had settled it, or it was discarded.</Notice>
       )}
       {trace.told_from && (
         <Notice>

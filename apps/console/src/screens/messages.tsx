@@ -46,7 +46,10 @@ export const messageColumns: Column<Row>[] = [
     ),
   },
   { title: "Size", look: "number", cell: (row) => <Size bytes={row.body_bytes} /> },
-  { title: "Done by all groups", cell: (row) => (row.settled ? "yes" : <None>no</None>) },
+  {
+    title: "State",
+    cell: (row) => (row.discarded ? <strong>{row.discarded}</strong> : row.settled ? "settled" : <None>pending</None>),
+  },
 ];
 
 const routingKeyColumn: Column<Row> = {
