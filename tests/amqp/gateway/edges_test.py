@@ -132,12 +132,12 @@ def topics_name_their_drops(node: Node, _channel: Channel) -> None:
 def all_views_agree(node: Node, _channel: Channel) -> None:
     edges = edges_of(node)
     until("the overview has the audit's counts", lambda: json.loads(ask_http(node.http, "/v1/overview")[1])["edges"] == edges)
-    rows = [line.split()[1:] for line in node.waybill.call("audit").splitlines()]
+    rows = [line.split() for line in node.waybill.call("audit").splitlines()]
     metrics = ask_http(node.http, "/metrics")[1].splitlines()
     for reason, count in edges["dropped"].items():
-        must(f"the text has {reason}", [reason, str(count)] in rows, rows)
+        must(f"the text has {reason}", [reason, str(count), "0"] in rows, rows)
         must(f"the metrics have {reason}", f'waybill_messages_dropped_total{{reason="{reason}"}} {count}' in metrics)
-    must("the text has the gateways", ["http", "6", "6", "yes", "-"] in rows, rows)
+    must("the text has the gateways", ["http", "6", "6", "yes", "-"] in [each[1:] for each in rows], rows)
     must("the metrics too", 'waybill_edge_stored_total{protocol="http"} 6' in metrics)
 
 
