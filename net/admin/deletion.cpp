@@ -145,14 +145,17 @@ deletion_result delete_queue(admin_api& cluster, const amqp_removal& request) {
   if (!request.dry_run) {
     remove_queue(cluster, request);
     report = watch.outcome(subject + " was deleted.");
-  } else if (details.queue.exclusive) {
+  } else if (details.queue.exclusive && !watch.outlook().is_known) { // it is in memory
     report.says = subject + " is exclusive, and ends only with its connection.";
   } else {
     const auto& outlook = watch.outlook();
     report = watch.forecast(will_be_deleted(subject, {{outlook.messages, "message"},
                                                       {outlook.dead_letters, "dead letter"},
                                                       {details.bindings.size(), "binding"}}) +
-                            uncounted_text(outlook) + " Its consumers are cancelled.");
+                            uncounted_text(outlook) +
+                            (details.queue.exclusive
+                                 ? " It is exclusive: this is refused while its connection is open."
+                                 : " Its consumers are cancelled."));
   }
   return {report, json_of(deleted_queue{{request.name, request.vhost, !request.dry_run}, &report})};
 }
