@@ -40,7 +40,7 @@ export const kafkaTransactions: Tests = {
     await sees(card(page, "Partitions"), / 105 100 /);
     await sees(
       diagnosis,
-      new RegExp(`Open transaction .* Transaction ${id} Producer kafka user \\w+, producer id \\d+ Age [\\d.]+ m?s`),
+      new RegExp(`Open transaction .* Transaction ${id} Producer kafka producer id \\d+ Age [\\d.]+ m?s`),
     );
     assert.doesNotMatch(await diagnosis.innerText(), /Delayed|Commit …/);
     assert.match(

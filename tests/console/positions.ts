@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { card, figure, newPage, open, press, row, sees } from "./browser";
 import { until } from "./command";
-import { Depot } from "./depot";
+import { Depot, type Schema } from "./depot";
 import { axeFindsNothing, inspect, picture } from "./failure";
 import type { Tests } from "./scene";
 
@@ -63,7 +63,7 @@ export const positions: Tests = {
     await using node = await new Depot(scene.programs).alone();
     await node.bash(`
       waybill topic create jobs --partitions 2 --history 0
-      seq 20 | waybill publish jobs --partition 1
+      seq 20 | waybill publish jobs --key k
       waybill consume jobs -g work --max 20`);
     const [dialog, zone] = [page.getByRole("dialog"), card(page, "Danger zone")];
     await open(page, `${node.origin}/topics/jobs/groups/work`);
@@ -78,12 +78,13 @@ export const positions: Tests = {
     await sees(zone, `${says} ${notes.join(" ")}`);
     assert.doesNotMatch(await zone.innerText(), /Done|--/);
 
-    await node.bash("seq 10 | waybill publish jobs --partition 1");
+    await node.bash("seq 10 | waybill publish jobs --key k");
+    const { partitions } = await node.api<Schema["TopicDescription"]>("/topics/jobs");
     await press(page, "Seek …");
     await dialog.getByLabel("earliest").fill("24");
     await press(dialog, "Seek");
     await sees(dialog.getByRole("alert"), "select it with “Partition”");
-    await dialog.getByLabel("Partition").fill("1");
+    await dialog.getByLabel("Partition").fill(String(partitions.find((each) => each.next_offset > 0)?.partition));
     await press(dialog, "Seek");
     await sees(zone, "4 messages skipped");
     await sees(figure(page, "Lag"), /^6/);

@@ -96,7 +96,7 @@ async function arrangeGroups(cluster: Depot): Promise<Record<string, string>> {
 export const verdicts: Tests = {
   async "every state of a diagnosis and of can-stop is the command line's"(scene) {
     const { page, programs } = scene;
-    await using cluster = await new Depot(programs).cluster("--set", "delivery.waiting-max=3");
+    await using cluster = await new Depot(programs).cluster("delivery.waiting-max=3");
     const all = ["1", "2", "3"];
     const titles = await arrangeGroups(cluster);
     await judges(page, cluster, all, /can be stopped/);
@@ -104,7 +104,7 @@ export const verdicts: Tests = {
 
     await cluster.bash("waybill cluster pause zookeeper");
     await open(page, `${cluster.origin}/nodes`);
-    await sees(card(page, "Nodes"), /(not safe to restart.*){3}/);
+    await sees(page.getByRole("main"), /(not safe to restart.*){3}/);
     await cluster.bash("waybill cluster resume zookeeper");
     await judges(page, cluster, all, /can be stopped/);
     await cluster.bash("waybill cluster stop zookeeper");

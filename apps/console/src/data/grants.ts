@@ -22,7 +22,7 @@ export function covers(grant: string, need: Need, { topic = "", group = "" }: Pl
   const looks = verb === "look" || verb === "manage";
   if (verb === "administer") return true;
   if (need === "oversee") return looks && topics === "*";
-  if (looks && topics === "*" && topic.startsWith("waybill.vhost.")) return need === "look";
+  if (looks && topics === "*" && /^waybill\.(vhost\.|transactions$)/.test(topic)) return need === "look";
   if (!isOver(topics, topic)) return false;
   if (need === "consume") return verb === "consume" && matches(groups, group);
   return need === "look" ? looks : verb === (need === "read" ? "consume" : need);

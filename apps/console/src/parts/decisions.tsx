@@ -13,8 +13,8 @@ export const TransactionId = ({ of }: { of: Transaction }) =>
 
 export const Producer = ({ of: { producer, user, producer_id } }: { of: Transaction }) => (
   <>
-    {producer !== null && <Quoted text={producer} />} {user && <None>user {user}</None>}
-    {producer_id !== null && <None>, producer id {producer_id}</None>}
+    {producer !== null && <Quoted text={producer} />}{" "}
+    <None>{[user && `user ${user}`, producer_id && `producer id ${producer_id}`].filter(Boolean).join(", ")}</None>
   </>
 );
 

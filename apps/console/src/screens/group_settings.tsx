@@ -128,6 +128,35 @@ const OffsetFacts = ({ policy: { expires_ms } }: { policy: Schema["GroupPolicy"]
   />
 );
 
+const PolicyFields = ({ others }: { others: ReturnType<typeof further> }) => (
+  <>
+    <p>An empty field keeps its value.</p>
+    <DurationField label="Lease duration" name="lease" placeholder="such as 30s" />
+    <Field label="Attempts" name="attempts" type="number" min={0} />
+    <DurationField label="First retry delay" name="delay" placeholder="such as 2s" />
+    <DurationField label="Maximum retry delay" name="max_delay" placeholder="such as 5m" />
+    <DurationField label="Keep retrying for at least" name="fail_for" placeholder="1h; 0 is off" />
+    <Field label="Length limit in messages" name="max_length" placeholder="a number, or none" />
+    <Field label="Length limit in bytes" name="max_bytes" placeholder="such as 2GiB, or none" />
+    <SelectField label="At a limit" name="overflow" of={["", "refuse", "dead-letter", "refuse-and-dead-letter"]} />
+    <Field label="Highest priority" name="priorities" type="number" min={0} max={255} placeholder="0 is off" />
+    <SelectField label="Active consumers in a partition" name="active" of={["", "all", "one"]} />
+    <DurationField
+      label="Delete the group after this long without a consumer"
+      name="expires"
+      placeholder="1h; 0 is never"
+    />
+    {others.map(({ name, label, isFlag }) =>
+      isFlag ? (
+        <SelectField key={name} label={label} name={name} of={["", "on", "off"]} />
+      ) : (
+        <Field key={name} label={label} name={name} />
+      ),
+    )}
+    <SelectField label="Kind (offsets for Kafka’s consumers)" name="kind" of={["", "leases", "offsets"]} />
+  </>
+);
+
 export function Policy({ topic, group, name = group }: Place & { name?: string }) {
   const [round, setRound] = useState(0);
   const [trial, setTrial] = useState<Schema["FilterTrial"]>();
@@ -157,30 +186,7 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
       whyNot={whyNot("manage", { topic })}
       run={change}
     >
-      <p>An empty field keeps its value.</p>
-      <DurationField label="Lease duration" name="lease" placeholder="such as 30s" />
-      <Field label="Attempts" name="attempts" type="number" min={0} />
-      <DurationField label="First retry delay" name="delay" placeholder="such as 2s" />
-      <DurationField label="Maximum retry delay" name="max_delay" placeholder="such as 5m" />
-      <DurationField label="Keep retrying for at least" name="fail_for" placeholder="1h; 0 is off" />
-      <Field label="Length limit in messages" name="max_length" placeholder="a number, or none" />
-      <Field label="Length limit in bytes" name="max_bytes" placeholder="such as 2GiB, or none" />
-      <SelectField label="At a limit" name="overflow" of={["", "refuse", "dead-letter", "refuse-and-dead-letter"]} />
-      <Field label="Highest priority" name="priorities" type="number" min={0} max={255} placeholder="0 is off" />
-      <SelectField label="Active consumers in a partition" name="active" of={["", "all", "one"]} />
-      <DurationField
-        label="Delete the group after this long without a consumer"
-        name="expires"
-        placeholder="1h; 0 is never"
-      />
-      {others.map(({ name, label, isFlag }) =>
-        isFlag ? (
-          <SelectField key={name} label={label} name={name} of={["", "on", "off"]} />
-        ) : (
-          <Field key={name} label={label} name={name} />
-        ),
-      )}
-      <SelectField label="Kind (offsets for Kafka’s consumers)" name="kind" of={["", "leases", "offsets"]} />
+      <PolicyFields others={others} />
     </Action>
   );
   const filterAction = known.data?.policy.kind === "leases" && (

@@ -1,5 +1,5 @@
 // A topic's settings as `waybill topic describe` explains them, and changing them after a dry run.
-import { useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { at, send, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { whyNot } from "../data/rights";
@@ -73,6 +73,12 @@ const Effects = ({ of }: { of: Preview }) => (
 function Change({ topic, close, changed }: { topic: string; close: () => void; changed: () => void }) {
   const [preview, setPreview] = useState<Preview>();
   const work = useWork();
+  const form = useRef<HTMLFormElement>(null);
+  // The button that had the focus is gone.
+  useLayoutEffect(
+    () => form.current?.querySelector<HTMLElement>(preview ? "[role=status]" : "input")?.focus(),
+    [preview],
+  );
   const submit = (event: Event) => {
     const request = { ...requestOf(enteredIn(event)), dry_run: !preview };
     work.start(async () => {
@@ -84,15 +90,15 @@ function Change({ topic, close, changed }: { topic: string; close: () => void; c
   };
   return (
     <Dialog title={`Settings of ${topic}`} close={close}>
-      <form class="stack" onSubmit={submit}>
+      <form class="stack" onSubmit={submit} ref={form}>
         <div hidden={Boolean(preview)}>
           <Fields />
         </div>
-        <div class="stack" role="status">
+        <div class="stack" role="status" tabIndex={-1}>
           {preview && <Effects of={preview} />}
         </div>
         <Trouble problem={work.problem} />
-        <div class="row end">
+        <div class="row end" key={Boolean(preview)}>
           <Button onClick={preview ? () => setPreview(undefined) : close}>{preview ? "Back" : "Cancel"}</Button>
           <Button look="main">{preview ? "Change" : "Review"}</Button>
         </div>
