@@ -27,6 +27,7 @@ struct stop_survey_state {
     std::exchange(then, nullptr)(std::move(what));
     self->quit();
   }
+  /// The coordinator has failed to answer.
   void fail(const caf::error& why) {
     if (then)
       answer(judge_stop(node->node, {.running = to_failure(why)}));
@@ -66,7 +67,9 @@ struct stop_survey_state {
   void read_topics() {
     const auto partitions =
         find_role<partition_supervisor_actor>(self->system(), role::partition_supervisor);
-    const auto failed = [this](const caf::error& why) { fail(why); };
+    const auto failed = [this](const caf::error& why) {
+      answer({false, "Unknown: " + to_failure(why).detail + ".\n"});
+    };
     self->request(partitions, patience, atom::nodes_v)
         .then(
             [this, partitions, failed](const node_list& all) {

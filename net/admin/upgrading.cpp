@@ -118,8 +118,8 @@ std::vector<conversion_change> risks_of(const policy_conversion& plan,
                             printable(first.vhost, 255) + "'" +
                             (risks.size() > 1 ? " and " + counted(risks.size() - 1, "other") : "") +
                             " can delete more messages, so " + state +
-                            ": a dry run lists them; change their policies, or allow it with --yes "
-                            "(over HTTP: allow_deletions)"}};
+                            ": a dry run lists them; change their policies, or allow deletions "
+                            "(--yes; over HTTP: allow_deletions)"}};
 }
 
 } // namespace

@@ -103,12 +103,11 @@ export const verdicts: Tests = {
     for (const [topic, title] of Object.entries(titles).reverse()) await diagnoses(page, cluster, topic, title);
 
     await cluster.bash("waybill cluster pause zookeeper");
-    await open(page, `${cluster.origin}/nodes`);
-    await sees(page.getByRole("main"), /(not safe to restart.*){3}/);
+    await judges(page, cluster, ["1"], /^Unknown: ZooKeeper does not answer/);
     await cluster.bash("waybill cluster resume zookeeper");
     await judges(page, cluster, all, /can be stopped/);
     await cluster.bash("waybill cluster stop zookeeper");
-    await judges(page, cluster, all, /^Unknown: .*ZooKeeper/);
+    await judges(page, cluster, ["2"], /^Unknown: ZooKeeper does not answer/);
     await inspect(scene, "node-without-zookeeper");
     await page.setViewportSize(desk);
     await open(page, cluster.origin);

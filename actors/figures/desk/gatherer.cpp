@@ -115,7 +115,7 @@ result<running_nodes> figures_gatherer::running_now() const {
   if (!scope_.node->cluster.is_clustered)
     return running_nodes{{scope_.node->node, scope_.node->process}};
   if (running_ && (!running_asked_ || begun_.steady - *running_asked_ > running_age_max))
-    return failure{ec::timed_out, "ZooKeeper has not answered node " + scope_.node->node + " yet"};
+    return failure{ec::timed_out, "ZooKeeper does not answer"};
   return running_;
 }
 

@@ -65,6 +65,9 @@ std::string to_text(const std::string& node, std::span<const waits_without> wait
 }
 
 stop_verdict judge_stop(const std::string& node, const stop_facts& facts) {
+  if (!facts.running && facts.running.error().code == ec::timed_out)
+    return {false, "Unknown: ZooKeeper does not answer. No leader can be replaced without it, so "
+                   "stop no node now.\n"};
   if (!facts.running)
     return {false, "Unknown: " + facts.running.error().detail + ".\n"};
   if (!facts.running->contains(node))

@@ -42,8 +42,8 @@ TEST_CASE("a stop is safe only on facts that are complete and current", "[can-st
   CHECK(judge_stop("1", facts).can_stop);
   std::string reason;
   SECTION("ZooKeeper does not answer") {
-    facts.running = failure{ec::unreachable, "ZooKeeper is down"};
-    reason = "Unknown: ZooKeeper is down.";
+    facts.running = failure{ec::timed_out, "an actor is late"};
+    reason = "Unknown: ZooKeeper does not answer.";
   }
   SECTION("the node has no session") {
     facts.running = running_nodes{{"2", {}}, {"3", {}}};

@@ -228,7 +228,9 @@ export const Level = ({ of }: { of: Schema["AlarmRow"]["level"] }) => <State ton
 function Verbatim({ text }: { text: string }) {
   const pieces = text.split(/(\d{4}-\d\d-\d\dT[\d:.]+Z)/);
   const isTime = (piece: string, at: number) =>
-    at % 2 === 1 && / (since|until|at|before|after|from|to) $/.test(pieces[at - 1] ?? "") && !Number.isNaN(msOf(piece));
+    at % 2 === 1 &&
+    / (since|until|at|about|before|after|from|to) $/.test(pieces[at - 1] ?? "") &&
+    !Number.isNaN(msOf(piece));
   return <>{pieces.map((piece, at) => (isTime(piece, at) ? <Time at={piece} /> : <Foreign text={piece} />))}</>;
 }
 

@@ -4,7 +4,7 @@ import { at, send, session, type Schema } from "../data/api";
 import { useLive } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
 import { AsOf, consoleOf, diskWords, Missing, NodeState } from "../parts/figures";
-import { Action, type Entered } from "../parts/forms";
+import { Action, SelectField, type Entered } from "../parts/forms";
 import { charts, History } from "../parts/history";
 import { JobCard, showJob } from "../parts/job";
 import { Bar, Card, Empty, Facts, Notice, Screen, When } from "../parts/layout";
@@ -59,7 +59,8 @@ function UnfinishedUpgrade({ rows }: { rows: Row[] }) {
         >
           <p>Every replica is audited first. Afterwards, no node can go back to the previous release.</p>
           <label>
-            <input type="checkbox" name="deletions" /> Also if a queue can delete more messages under its new policy
+            <input type="checkbox" name="deletions" /> Allow deletions: go on if a queue can delete more messages under
+            its new policy
           </label>
         </Action>
       </div>
@@ -164,21 +165,29 @@ function Whole({ row }: { row: Row }) {
   );
 }
 
+const FewerReplicas = () => (
+  <SelectField label="Fewer replicas: go on if no other node can take one" name="fewer_replicas" of={["", "on"]} />
+);
+
 export function Node({ node }: Names) {
   const known = useNodes();
   const row = known.data?.items.find((each) => each.node === node);
-  const drain = () => send("post", "/v1/nodes/{node}/drain", { node }, {}).then(showJob);
-  const remove = () => send("post", "/v1/nodes/{node}/remove", { node }, {}).then(showJob);
+  const drain = ({ fewer_replicas }: Entered) =>
+    send("post", "/v1/nodes/{node}/drain", { node }, { fewer_replicas: Boolean(fewer_replicas) }).then(showJob);
+  const remove = ({ fewer_replicas }: Entered) =>
+    send("post", "/v1/nodes/{node}/remove", { node }, { fewer_replicas: Boolean(fewer_replicas) }).then(showJob);
   const activate = () => send("post", "/v1/nodes/{node}/activate", { node });
   const denied = whyNot("administer");
   const actions = session.value?.clustered && row && (
     <>
       <Action label="Drain" title={`Drain node ${node}`} verb="Drain" whyNot={denied} run={drain}>
         <p>Its replicas move to the other nodes, so that it can be removed. A restart needs no drain.</p>
+        <FewerReplicas />
       </Action>
       {row.membership !== "removed" && (
         <Action label="Remove" title={`Remove node ${node}`} verb="Remove" whyNot={denied} run={remove}>
           <p>Its replicas move to the other nodes. Then the cluster forgets it, and you can shut it down.</p>
+          <FewerReplicas />
         </Action>
       )}
       {(row.membership === "draining" || row.membership === "removed") && (

@@ -4,7 +4,7 @@ import { at, send, session, type Asking, type Schema } from "../data/api";
 import { whyNot } from "../data/rights";
 import { DurationField } from "../parts/duration_field";
 import { AsOf, backlogColumns, inColumn, isStale, nameOf, NoTopics } from "../parts/figures";
-import { Action, Field, numberIn, type Entered } from "../parts/forms";
+import { Action, Field, numberIn, SelectField, type Entered } from "../parts/forms";
 import { Screen } from "../parts/layout";
 import { List } from "../parts/list";
 import { Table, type Column } from "../parts/table";
@@ -45,12 +45,17 @@ const columns: Column<Row>[] = [
   { title: "Size", look: "number", sort: ["bytes", "descending"], cell: (row) => <StoredBytes row={row} /> },
 ];
 
-async function create({ topic = "", partitions, replicas, ...rest }: Entered) {
+async function create({ topic = "", partitions, replicas, allow_single_replica, ...rest }: Entered) {
   await send(
     "put",
     "/v1/topics/{topic}",
     { topic, if_new: true },
-    { partitions: numberIn(partitions), replicas: numberIn(replicas), ...rest },
+    {
+      partitions: numberIn(partitions),
+      replicas: numberIn(replicas),
+      allow_single_replica: Boolean(allow_single_replica),
+      ...rest,
+    },
   );
   go(linkTo("topic", { topic }));
 }
@@ -68,6 +73,11 @@ function NewTopic() {
       <Field label="Name" name="topic" required />
       <Field label="Partitions (can only grow later)" name="partitions" type="number" min={1} placeholder="1" />
       <Field label="Replicas" name="replicas" type="number" min={1} placeholder="the node’s default" />
+      <SelectField
+        label="Allow a single replica: it is lost with its node"
+        name="allow_single_replica"
+        of={["", "on"]}
+      />
       <DurationField label="Minimum retention: keep consumed messages for" name="keep" placeholder="such as 7d" />
     </Action>
   );

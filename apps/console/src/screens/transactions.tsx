@@ -18,7 +18,7 @@ const refreshMs = 5000;
 const columnsOf = (decided: (words: string) => void): Column<Row>[] => [
   { title: "Message", cell: (row) => <MessageLink id={row.message} /> },
   { title: "Transaction", look: "wide", cell: (row) => <TransactionId of={row.transaction} /> },
-  { title: "Producer", cell: (row) => <Producer of={row.transaction} /> },
+  { title: "Producer", look: "wide", cell: (row) => <Producer of={row.transaction} /> },
   { title: "Prepared", cell: (row) => <Time at={row.prepared} /> },
   { title: "Age", look: "number", cell: (row) => span(row.age_ms) },
   { title: "Decision", cell: (row) => <Decisions of={row.transaction} decided={decided} /> },
