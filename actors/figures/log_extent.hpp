@@ -1,6 +1,7 @@
 // What only the store knows of a partition's view. It changes without the leader's knowledge.
 #pragma once
 
+#include "actors/figures/partition_figures.hpp"
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/serving/partition_view.hpp"
 #include "storage/store.hpp"
@@ -42,8 +43,16 @@ struct log_extent {
   /// @param view as `partition_figures::view`
   void add_to(partition_view& view) const {
     view.first = first.value_or(view.next);
-    view.held -= std::min(view.held, dropped.value_or(view.held));
-    view.held += carried;
+    view.held = uncompacted_of(view.held) + carried;
+  }
+  /// The stored messages, and their size in one replica. @pre the leader has reported a view
+  [[nodiscard]] log_volume stored(const partition_figures& of) const {
+    const auto uncompacted = uncompacted_of(of.view->held);
+    return {uncompacted + carried, of.view->compaction.bytes + of.bytes_of_newest(uncompacted)};
+  }
+  /// @param confirmed messages, ever
+  [[nodiscard]] std::uint64_t uncompacted_of(std::uint64_t confirmed) const {
+    return confirmed - std::min(confirmed, dropped.value_or(confirmed));
   }
 };
 

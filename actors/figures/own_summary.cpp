@@ -80,8 +80,7 @@ void own_summary::take(row& to, const board_view::led& from, milliseconds now,
   }
   partition_report made{from.partition, *to.figures->view};
   to.extent.add_to(made.view);
-  made.held_bytes =
-      made.view.compaction.bytes + to.figures->bytes_of_newest(made.view.held - to.extent.carried);
+  made.held_bytes = to.extent.stored(*to.figures).bytes;
   add_rates(to, now, made);
   to.has_rates = made.in > 0 || !made.rates.empty();
   if (to.report && !has_new_books && made.in == to.report->in && made.rates == to.report->rates &&

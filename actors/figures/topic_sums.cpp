@@ -67,15 +67,12 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
   to.history.push_back({labels, history});
 }
 
-/// As the console's Stored and Size (own_summary.cpp).
 stored_metrics stored_in(std::span<const led> partitions, const extent_source& extents) {
   stored_metrics sum;
   for (const auto& each : partitions)
-    if (const auto& view = each.figures->view) {
-      partition_view stored; // without the groups, which are dear to copy
-      stored.held = view->held;
-      extents(each.partition).add_to(stored);
-      sum += {stored.held, each.figures->bytes_of_newest(stored.held)};
+    if (each.figures->view) {
+      const auto stored = extents(each.partition).stored(*each.figures);
+      sum += {stored.messages, stored.bytes};
     }
   return sum;
 }

@@ -1,6 +1,7 @@
 // Runs the tests of the console on one cluster.
 import assert from "node:assert/strict";
 import path from "node:path";
+import { access } from "./access";
 import { amqpScreens } from "./amqp";
 import { awkwardTexts } from "./awkward_texts";
 import { brokersTerms } from "./brokers_terms";
@@ -8,15 +9,21 @@ import { desk, launch, mishaps, newPage, open } from "./browser";
 import { optionsOf, programsByDefault, root, run } from "./command";
 import { daily, dailyAlone } from "./daily";
 import { Depot } from "./depot";
+import { discards } from "./discards";
 import { doors } from "./doors";
 import { failure, picture } from "./failure";
 import { kafkaTransactions } from "./kafka_transactions";
+import { lists } from "./lists";
 import { messageKinds } from "./message_kinds";
 import { positions } from "./positions";
+import { behindProxy } from "./proxy";
 import { questions } from "./questions";
+import { rights } from "./rights";
 import type { Tests } from "./scene";
 import { openShop } from "./shop";
+import { singleActs } from "./single_acts";
 import { topicSettings } from "./topic_settings";
+import { undo } from "./undo";
 import { verdicts } from "./verdicts";
 import { ways } from "./ways";
 
@@ -57,7 +64,7 @@ await run(async () => {
     await page.close();
   };
   await Promise.all([
-    inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts, ...verdicts }),
+    inTurn({ ...daily, ...questions, ...ways, ...awkwardTexts, ...verdicts, ...undo, ...discards, ...lists }),
     inTurn({
       ...doors,
       ...dailyAlone,
@@ -67,6 +74,10 @@ await run(async () => {
       ...kafkaTransactions,
       ...positions,
       ...topicSettings,
+      ...access,
+      ...singleActs,
+      ...rights,
+      ...behindProxy,
     }),
   ]);
   await inTurn(failure);

@@ -225,7 +225,7 @@ const levelTones: Record<Schema["AlarmRow"]["level"], Tone> = { critical: "bad",
 export const Level = ({ of }: { of: Schema["AlarmRow"]["level"] }) => <State tone={levelTones[of]}>{of}</State>;
 
 /** Text that may quote clients, so all of it stays text. Only a time that follows a preposition gets the chosen zone. */
-function Verbatim({ text }: { text: string }) {
+export function Verbatim({ text }: { text: string }) {
   const pieces = text.split(/(\d{4}-\d\d-\d\dT[\d:.]+Z)/);
   const isTime = (piece: string, at: number) =>
     at % 2 === 1 &&

@@ -4,7 +4,7 @@ import { linkTo, linkToMessage } from "../data/address";
 import { at, problemOf, send, type Schema } from "../data/api";
 import { useAsked, type Known } from "../data/live";
 import { counted, span } from "../text/units";
-import { Said, transactionWords } from "./figures";
+import { Said, transactionWords, Verbatim } from "./figures";
 import { Card, Notice, When } from "./layout";
 import { Foreign, MessageLink, msOf, None, State, Time, type Tone } from "./text";
 
@@ -53,7 +53,7 @@ export function Life({ trace }: { trace: Trace }) {
       <span class="lead number quiet">+{span(Math.max(msOf(at) - began, 0))}</span>
       <span class="grows">
         {group && <strong>{group} </strong>}
-        <Foreign text={says} /> {id && linkToMessage(id) && <MessageLink id={id} />}
+        <Verbatim text={says} /> {id && linkToMessage(id) && <MessageLink id={id} />}
       </span>
     </li>
   );
