@@ -37,6 +37,7 @@ def topics(r: Recorder) -> None:
         topic create other --durability none
         topic create other --unknown
         topic set orders --retain-age 30d --retain-bytes 1GB
+        topic set orders --retain-age 1d --dry-run
         topic set orders
         topic set orders --keep soon
         topic describe unknown
@@ -200,6 +201,7 @@ def amqp_definitions(r: Recorder) -> None:
         amqp bindings
         amqp describe jobs --vhost shop
         amqp unbind events jobs --routing-key user.* --vhost shop
+        amqp delete queue jobs --vhost shop --dry-run
         amqp delete queue jobs --vhost shop --if-empty
         amqp delete queue unknown --yes
         amqp delete exchange events --vhost shop --yes
@@ -214,6 +216,8 @@ def amqp_definitions(r: Recorder) -> None:
         PUT /v1/amqp/queues/jobs?vhost=shop {"arguments": {"x-max-priority": 5}}
         POST /v1/amqp/bind?vhost=shop {"source": "events", "destination": "jobs"}
         GET /v1/amqp/bindings
+        GET /v1/amqp/bindings?check_grants=true
+        PUT /v1/amqp/vhosts/shop?if_new=true
         GET /v1/amqp/queues/jobs?vhost=shop
         POST /v1/amqp/unbind?vhost=shop {"source": "events", "destination": "jobs"}
         DELETE /v1/amqp/queues/jobs?vhost=shop
@@ -234,6 +238,7 @@ def removals(r: Recorder) -> None:
         group seek orders mail earliest --dry-run
         group seek orders mail latest --yes
         group seen orders mail
+        group delete orders mail --dry-run
         group delete orders mail
         group delete orders mail --yes""")
     r.ask_all(f"""
@@ -247,12 +252,15 @@ def removals(r: Recorder) -> None:
         DELETE {ORDERS}/groups/shipping?confirm=shipping
         POST /v1/topics/spare/purge {{"dry_run": true}}
         POST /v1/topics/spare/purge {{"confirm": "spare"}}
+        PATCH /v1/topics/spare {{"retain_age": "1d", "dry_run": true}}
+        DELETE /v1/topics/spare?dry_run=true
         DELETE /v1/topics/spare
         DELETE /v1/topics/spare?confirm=spare""")
     r.run("topic purge orders --yes")
     r.run_all("""
         topic create slips --trash 1h
         publish slips --body one
+        topic delete slips --dry-run
         topic delete slips --yes
         trash list
         trash list slips
