@@ -26,9 +26,13 @@ trash_listing read_trash(admin_api& cluster, const std::string& topic) {
   }
 }
 
+bool is_whole_topic(const disposal_subject& subject) {
+  return subject.what == subject_kind::topic || subject.what == subject_kind::queue;
+}
+
 /// Empty: the trash will take it, as far as is known.
 std::string why_final(const disposal_subject& subject, const trash_outlook& outlook) {
-  const bool is_whole = subject.what == subject_kind::topic || subject.what == subject_kind::queue;
+  const bool is_whole = is_whole_topic(subject);
   if (subject.how == disposal::permanent || (is_whole && subject.topic == transactions_topic))
     return "it bypasses the trash";
   if (!outlook.is_known)
@@ -142,8 +146,7 @@ disposal_report disposal_watch::outcome(std::string says) const {
     added.push_back(each);
   }
   std::ranges::reverse(added);
-  const bool is_whole =
-      subject_.what == subject_kind::topic || subject_.what == subject_kind::queue;
+  const bool is_whole = is_whole_topic(subject_);
   const bool is_unread = !after.missing.empty() || (!is_whole && !before_.missing.empty());
   disposal_report report{.undo = undo_state::possible};
   if (const auto why = why_final(subject_, outlook()); added.empty() && !why.empty())

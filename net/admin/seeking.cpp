@@ -71,7 +71,8 @@ seek_effects seek_all(admin_api& depot, const seek_wish& s, const group_info& gr
 
 /// Whether undecided messages were or would be skipped, and how to get back the skipped ones;
 /// empty: there are none.
-std::string way_back_text(const topic_info& topic, const seek_wish& s, const seek_effects& all) {
+std::string way_back_text(const topic_info& topic, const seek_wish& s, const group_info& before,
+                          const seek_effects& all) {
   if (all.skipped == 0)
     return {};
   const auto& retention = topic.retention;
@@ -84,8 +85,15 @@ std::string way_back_text(const topic_info& topic, const seek_wish& s, const see
            undecided;
   const bool may_go =
       retention.age.value_or(milliseconds{0}) > milliseconds{0} || retention.bytes.value_or(0) > 0;
-  return "Seeking back, as with `waybill group seek " + s.topic + " " + s.group +
-         " earliest`, restores them until " + iso_time(all.back_until) +
+  // `earliest` would also replay the history.
+  const auto number = std::ranges::find_if(all.partitions, [](const auto& each) {
+                        return each.second.skipped > 0;
+                      })->first;
+  const auto floor =
+      std::ranges::find(before.partitions, number, &group_partition_info::partition)->floor;
+  return "Seeking back, as with `waybill group seek " + s.topic + " " + s.group + " " +
+         std::to_string(floor.value) + " --partition " + std::to_string(number) +
+         "`, restores them until " + iso_time(all.back_until) +
          (may_go ? ", unless the topic's retention deletes them first." : ".") + undecided;
 }
 
@@ -111,7 +119,7 @@ seek_report seek_and_report(admin_api& cluster, const seek_wish& s, const topic_
                                 ? "The records' timestamps count."
                                 : "The time of arrival counts.");
   }
-  made.notes.push_back(way_back_text(topic, s, made.effects));
+  made.notes.push_back(way_back_text(topic, s, group, made.effects));
   made.notes.push_back(settled_by_all_text(topic, made.settled_by_all));
   std::erase(made.notes, "");
   return made;
@@ -185,8 +193,8 @@ seek_to place_in_log(const std::string& text) {
     return {kind::offset, *offset, {}};
   if (const auto at = parse_time(text)) {
     if (*at > this_moment())
-      throw usage_error{"`" + text + "` is " + told_time(*at) +
-                        ", which is in the future. To seek past the last message, use `latest`."};
+      throw usage_error{"The time " + told_time(*at) +
+                        " is in the future. The position after the last message is `latest`."};
     return {kind::time, {}, *at};
   }
   if (const auto span = parse_duration(text))
@@ -275,8 +283,10 @@ std::string make_group(admin_api& depot, const seek_wish& s, const policy_change
   else
     depot.ensure_group(s.topic, s.group, policy); // another consumer may just have created it
   try {
-    const auto all = seek_all(depot, s, find_group(depot, s.topic, s.group), target);
-    const auto back = all.skipped == 0 ? "" : way_back_text(depot.describe_topic(s.topic), s, all);
+    const auto group = find_group(depot, s.topic, s.group);
+    const auto all = seek_all(depot, s, group, target);
+    const auto back =
+        all.skipped == 0 ? "" : way_back_text(depot.describe_topic(s.topic), s, group, all);
     const auto replayed = all.reopened == 0 ? ""
                                             : " It gets " + counted(all.reopened, "message") +
                                                   " that other groups have settled.";

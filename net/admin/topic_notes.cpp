@@ -154,7 +154,11 @@ topic_preview preview_of_change(const topic_info& topic, const topic_change& cha
   }
   if (change.kept.replicas > 0 && change.kept.replicas != topic.replicas)
     made.changes.push_back({"replicas", grouped(topic.replicas), grouped(change.kept.replicas)});
-  const auto after = expected_settings(settings_of_topic(topic), change.settings);
+  const auto before = settings_of_topic(topic);
+  const topic_traits traits{.may_have_history =
+                                retention_in_effect(before, {}).history == topic.history,
+                            .min_in_sync = topic.partitions.at(0).min_in_sync};
+  const auto after = changed_settings(before, {change.settings}, traits);
   if (!after && change.dry_run) // otherwise the node says it
     throw client_error{after.error()};
   if (after) {
@@ -169,9 +173,11 @@ topic_preview preview_of_change(const topic_info& topic, const topic_change& cha
 std::vector<std::string> retention_notes(const topic_info& topic) {
   const auto kept = settings_of_topic(topic).retention;
   std::vector<std::string> notes;
+  const bool keeps_last_values = is_compacted(topic.kafka); // whatever its minimum retention
   if (kept.age == milliseconds{0} && kept.bytes == 0)
-    notes.emplace_back("Messages are kept until every group has settled them.");
-  if (kept.keep > milliseconds{0})
+    notes.emplace_back(keeps_last_values ? "Each key's last message is kept without limit."
+                                         : "Messages are kept until every group has settled them.");
+  if (kept.keep > milliseconds{0} && !keeps_last_values)
     notes.push_back("Messages that every group has settled are kept for " + to_string(kept.keep) +
                     ".");
   if (kept.age > milliseconds{0})

@@ -59,9 +59,10 @@ def main(binaries: pathlib.Path) -> None:
         numbers = itertools.count()
         for vhost, prefix in ("/", ""), ("shop", "waybill.vhost.shop."):
             s.api.call("PUT", f"/v1/topics/{prefix}orders")
-            for texts in ([], ["manage *"], ["publish *"], ["consume */*"], ["manage *", "publish *"],
-                          ["consume */*", "publish *"], ["manage amqp.in_*", "publish amqp.in_jobs.*"],
-                          ["consume amqp.in_events.*/any", "publish orders"]):
+            cases: list[list[str]] = [[], ["manage *"], ["publish *"], ["consume */*"], ["manage *", "publish *"],
+                                      ["consume */*", "publish *"], ["manage amqp.in_*", "publish amqp.in_jobs.*"],
+                                      ["consume amqp.in_events.*/any", "publish orders"]]
+            for texts in cases:
                 grants = ["monitor *"] + [each.replace(" ", " " + prefix) for each in texts]
                 declare(s.api, {"vhost": vhost})
                 s.api.ask("DELETE", "/v1/amqp/exchanges/in:new", {"vhost": vhost, "confirm": "in:new"})

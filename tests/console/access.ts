@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { card, newPage, open, press, row, sees } from "./browser";
 import { Depot } from "./depot";
 import { logIn, proxied } from "./doors";
-import { inspectDialog } from "./single_acts";
+import { inspectDialog } from "./failure";
 import type { Tests } from "./scene";
 
 export const access: Tests = {
@@ -26,10 +26,10 @@ export const access: Tests = {
 
     const dialog = page.getByRole("dialog");
     await open(page, `${node.origin}/users/anna`);
-    await inspectDialog(scene, "set-password", "Set password …", async () => {
-      await dialog.getByLabel("New password").fill("the second of her passwords");
-      await sees(dialog, "logins with the old password end");
-    });
+    await press(page, "Set password …");
+    await dialog.getByLabel("New password").fill("the second of her passwords");
+    await sees(dialog, "logins with the old password end");
+    await inspectDialog(scene, "set-password");
     await press(dialog, "Save");
     await sees(hers.getByRole("main"), "Your session has ended");
     await open(hers, node.origin);

@@ -43,6 +43,22 @@ export async function inspect(scene: Scene, name: string): Promise<void> {
   await axeFindsNothing(page);
 }
 
+/** As `inspect`, whose choice of a theme a dialog would block. */
+export async function inspectDialog(scene: Scene, name: string): Promise<void> {
+  const { page } = scene;
+  await page.evaluate(() => document.documentElement.removeAttribute("data-theme"));
+  for (const colorScheme of ["light", "dark"] as const) {
+    await page.emulateMedia({ colorScheme });
+    await picture(scene, `${name}-${colorScheme}`);
+    await axeFindsNothing(page);
+  }
+  await fitsPhone(page);
+  await picture(scene, `${name}-phone-dark`);
+  await axeFindsNothing(page);
+  await page.emulateMedia({ colorScheme: null });
+  await page.setViewportSize(desk);
+}
+
 let killed = "";
 
 export const failure: Tests = {

@@ -1,10 +1,11 @@
 // What holds up a Kafka group: an open transaction, or members that commit nothing.
 import assert from "node:assert/strict";
 import fs from "node:fs";
+import type { Browser } from "playwright-core";
 import { card, desk, figure, follow, newPage, open, press, row, sees } from "./browser";
 import { until } from "./command";
 import { Depot, freeAddress } from "./depot";
-import { axeFindsNothing, inspect } from "./failure";
+import { inspect, inspectDialog } from "./failure";
 import type { Tests } from "./scene";
 
 const id = "billing-<b>7";
@@ -23,6 +24,24 @@ for each, count in (stuck, 5), (Producer(settings), 100):
     each.flush()
 signal.pause()
 `;
+
+async function othersOnlySeeIt(browser: Browser, node: Depot): Promise<void> {
+  for (const grant of ["monitor", "manage"]) {
+    const { token } = await node.api<{ token: string }>(
+      `/users/${grant}`,
+      { grant: [`${grant} *`], token: true },
+      "PUT",
+    );
+    const theirs = await newPage(browser, { extraHTTPHeaders: { Authorization: `Bearer ${token}` } });
+    for (const screen of ["sales/groups/stats", "sales/transactions", "waybill.transactions/transactions"]) {
+      await open(theirs, `${node.origin}/topics/${screen}`);
+      await sees(theirs.getByRole("main"), id);
+      assert.deepEqual(await theirs.getByRole("alert").allInnerTexts(), []);
+      assert.ok(await theirs.getByRole("button", { name: "Roll back …" }).first().isDisabled());
+    }
+    await theirs.close();
+  }
+}
 
 export const kafkaTransactions: Tests = {
   async "a transaction that holds up a group is named on its screen, and rolled back from there"(scene) {
@@ -57,31 +76,29 @@ export const kafkaTransactions: Tests = {
     await sees(row(page, "sales/0/0"), new RegExp(`${id} kafka .* Roll back …$`));
     await inspect(scene, "parts-of-a-transaction");
 
-    for (const grant of ["monitor", "manage"]) {
-      const { token } = await node.api<{ token: string }>(
-        `/users/${grant}`,
-        { grant: [`${grant} *`], token: true },
-        "PUT",
-      );
-      const theirs = await newPage(browser, { extraHTTPHeaders: { Authorization: `Bearer ${token}` } });
-      for (const screen of ["sales/groups/stats", "sales/transactions", "waybill.transactions/transactions"]) {
-        await open(theirs, `${node.origin}/topics/${screen}`);
-        await sees(theirs.getByRole("main"), id);
-        assert.deepEqual(await theirs.getByRole("alert").allInnerTexts(), []);
-        assert.ok(await theirs.getByRole("button", { name: "Roll back …" }).first().isDisabled());
-      }
-      await theirs.close();
-    }
+    await othersOnlySeeIt(browser, node);
 
     await page.setViewportSize(desk);
     await open(page, link);
     await press(diagnosis, "Roll back …");
     await sees(dialog, "No group ever gets its messages");
-    await axeFindsNothing(page);
+    await inspectDialog(scene, "roll-back");
     await press(dialog, "Roll back");
     await sees(diagnosis, /No consumer .* is rolled back/);
     assert.equal(await node.bash(`kcat -C -b ${kafka} -t sales -eq | wc -l`), "100\n");
 
+    await open(page, `${node.origin}/topics/sales/messages`);
+    const stamp = Number(await node.bash(`kcat -C -b ${kafka} -t sales -o 104 -c 1 -qf %T`));
+    const shown = new Date(stamp).toLocaleTimeString("de", {
+      timeZone: "Europe/Berlin",
+      fractionalSecondDigits: 3,
+      hour: "2-digit",
+      minute: "2-digit",
+      second: "2-digit",
+    });
+    await sees(row(page, "sales/0/104").locator("[data-title='Kafka timestamp']"), shown.replace(",", "."));
+
+    await open(page, link);
     node.begin(`kcat -b ${kafka} -X enable.auto.offset.store=false -X auto.offset.reset=earliest -G stats sales`);
     await sees(figure(page, "State"), "Stable");
     await press(page, "Seek …");

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { card, figure, newPage, open, press, row, sees } from "./browser";
 import { until } from "./command";
 import { Depot, type Schema } from "./depot";
-import { axeFindsNothing, inspect, picture } from "./failure";
+import { inspect, inspectDialog } from "./failure";
 import type { Tests } from "./scene";
 
 const bodies = (count: number) => Array.from({ length: count }, () => ({ body: "x" }));
@@ -43,8 +43,7 @@ export const positions: Tests = {
       }
       await press(dialog, "Dry run");
       await sees(dialog, `From ${shown} ${timezoneId} on. 0 messages would be skipped, 28 messages would be delivered`);
-      await axeFindsNothing(page);
-      await picture({ ...scene, page }, "seek-dry-run");
+      await inspectDialog({ ...scene, page }, "seek-dry-run");
       await press(dialog, "Seek");
       await sees(card(page, "Danger zone"), `From ${shown} ${timezoneId} on. 0 messages skipped, 28 messages to be`);
       await sees(figure(page, "Lag"), /^28/);
@@ -86,8 +85,13 @@ export const positions: Tests = {
     await sees(dialog.getByRole("alert"), "select it with “Partition”");
     await dialog.getByLabel("Partition").fill(String(partitions.find((each) => each.next_offset > 0)?.partition));
     await press(dialog, "Seek");
+    await sees(dialog, /4 messages would be skipped.* press Seek again/);
+    await sees(figure(page, "Lag"), /^10/);
+    await press(dialog, "Seek");
     await sees(zone, "4 messages skipped");
     await sees(figure(page, "Lag"), /^6/);
+    await node.bash(/`(waybill group seek jobs work 20 .*?)`/.exec(await zone.innerText())?.[1] ?? "false");
+    await sees(figure(page, "Lag"), /^10/);
     await inspect(scene, "group-after-seek");
   },
 };

@@ -1,25 +1,9 @@
 // A button does one thing, once: it does not act twice, and "New" replaces nothing.
 import assert from "node:assert/strict";
-import { card, desk, open, press, row, sees } from "./browser";
+import { card, open, press, row, sees } from "./browser";
 import { Depot } from "./depot";
-import { axeFindsNothing, fitsPhone, picture } from "./failure";
-import type { Scene, Tests } from "./scene";
-
-/** As `inspect`, which cannot reach the choice of a theme behind a dialog. The dialog stays open. */
-export async function inspectDialog(scene: Scene, name: string, button: string, fill: () => Promise<void>) {
-  const { page } = scene;
-  await page.getByLabel("Theme").selectOption("system");
-  await press(page, button);
-  await fill();
-  await picture(scene, name);
-  await axeFindsNothing(page);
-  await page.emulateMedia({ colorScheme: "dark" });
-  await fitsPhone(page);
-  await picture(scene, `${name}-phone-dark`);
-  await axeFindsNothing(page);
-  await page.emulateMedia({ colorScheme: "light" });
-  await page.setViewportSize(desk);
-}
+import { inspectDialog } from "./failure";
+import type { Tests } from "./scene";
 
 export const singleActs: Tests = {
   async "no New takes a name that exists"(scene) {
@@ -55,8 +39,8 @@ export const singleActs: Tests = {
         await sees(dialog.getByRole("alert"), /already (exists|has a token)/);
       };
       await open(page, `${node.origin}/${screen}`);
-      if (kind === "policy") await inspectDialog(scene, "new-policy", "New policy …", refused);
-      else await press(page, `New ${kind} …`).then(refused);
+      await press(page, `New ${kind} …`).then(refused);
+      if (kind === "policy") await inspectDialog(scene, "new-policy");
     }
     assert.equal(await node.bash("waybill definitions export"), before);
 

@@ -4,7 +4,7 @@ import type { Page } from "playwright-core";
 import { card, desk, figure, open, press, sees } from "./browser";
 import { until } from "./command";
 import { Depot, type Schema } from "./depot";
-import { axeFindsNothing, fitsPhone, inspect, picture } from "./failure";
+import { inspect, inspectDialog } from "./failure";
 import type { Tests } from "./scene";
 
 async function review(page: Page, values: Record<string, string>): Promise<void> {
@@ -50,16 +50,15 @@ export const topicSettings: Tests = {
     await review(page, { Compaction: "on" });
     await sees(dialog, /Compaction off on .* do not go to the trash. The minimum retention does not keep them/);
     assert.doesNotMatch(await node.bash("waybill topic describe prices"), /compacted/);
-    await axeFindsNothing(page);
-    await picture(scene, "topic-change-review");
-    await fitsPhone(page);
-    await picture(scene, "topic-change-review-phone");
-    await page.setViewportSize(desk);
+    await inspectDialog(scene, "topic-change-review");
     await press(dialog, "Change");
     await describes(page, node, "prices", /It is compacted.* removed 80 messages, and carries 20/);
     await sees(figure(page, "Stored messages"), /^20$/);
     assert.ok((await size()) < before / 4);
-    await sees(card(page, "Settings"), "are kept for 7d");
+    await sees(card(page, "Settings"), "Retention Each key's last message is kept without limit. Its history");
+    await review(page, { "Maximum age": "7d" });
+    await sees(dialog, /Afterwards Maximum age off 7d ▲ Messages are deleted after 7d/);
+    await page.keyboard.press("Escape");
 
     await node.bash("waybill group set prices idle --attempts 3");
     await node.publish("prices", round);

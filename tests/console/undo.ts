@@ -5,8 +5,8 @@ import os from "node:os";
 import type { Page } from "playwright-core";
 import { card, desk, open, press, row, sees, toScreen } from "./browser";
 import { Depot, type Schema } from "./depot";
-import { axeFindsNothing, fitsPhone, inspect, picture } from "./failure";
-import type { Scene, Tests } from "./scene";
+import { inspect, inspectDialog } from "./failure";
+import type { Tests } from "./scene";
 
 const bar = (page: Page) => page.getByRole("complementary", { name: "Undo" });
 const offer = (page: Page, text: string) => bar(page).getByRole("listitem").filter({ hasText: text });
@@ -16,21 +16,6 @@ async function confirm(page: Page, name: string, verb: string): Promise<void> {
   await dialog.getByLabel("to confirm").fill(name);
   await press(dialog, verb);
   await dialog.waitFor({ state: "detached" });
-}
-
-/** As `inspect`, whose choice of a theme a dialog would block. */
-async function inspectDialog(scene: Scene, name: string): Promise<void> {
-  const { page } = scene;
-  await page.evaluate(() => document.documentElement.removeAttribute("data-theme"));
-  for (const colorScheme of ["light", "dark"] as const) {
-    await page.emulateMedia({ colorScheme });
-    await picture(scene, `${name}-${colorScheme}`);
-    await axeFindsNothing(page);
-  }
-  await fitsPhone(page);
-  await picture(scene, `${name}-phone-dark`);
-  await page.emulateMedia({ colorScheme: null });
-  await page.setViewportSize(desk);
 }
 
 /** Opens a dialog, which must say what the command's dry run says. */
@@ -130,7 +115,7 @@ export const undo: Tests = {
     await page.setViewportSize(desk);
     await bar(page).getByLabel("Another name").fill("orders-old");
     await press(bar(page), "Restore");
-    await sees(bar(page), "Undone: 20 messages restored to orders-old.");
+    await sees(bar(page), "Undone: orders-old is back, with 20 unread messages.");
     await press(offer(page, "jobs"), "Undo");
     await sees(bar(page), "Undone: 20 messages restored to jobs.");
     assert.doesNotMatch(await page.getByRole("main").innerText(), /messages purged/);

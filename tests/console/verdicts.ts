@@ -102,6 +102,9 @@ export const verdicts: Tests = {
     await judges(page, cluster, all, /can be stopped/);
     for (const [topic, title] of Object.entries(titles).reverse()) await diagnoses(page, cluster, topic, title);
 
+    await cluster.publish("prepared", [{ body: "x", key: "other", prepare: "shop/order-2" }]);
+    await diagnoses(page, cluster, "prepared", "Key order"); // either of the two may be the one
+
     await cluster.bash("waybill cluster pause zookeeper");
     await judges(page, cluster, ["1"], /^Unknown: ZooKeeper does not answer/);
     await cluster.bash("waybill cluster resume zookeeper");

@@ -253,10 +253,10 @@ def the_board_has_clients_names(node: programs.Node) -> None:
             found = (query(address, "query", query=expression) or {}).get("result", [])
             return {each["metric"][label]: float(each["value"][1]) for each in found}
         for title, label, name in (("by Kafka group", "group_id", group_id), ("by queue", "queue", "stuck.forever")):
-            for each in expressions(title):
-                until(f"{each} shows {name}", lambda: name in shown(each.replace("topk(10,", "topk(99,"), label))
-        until("a group has its lag", lambda: shown(*expressions("Lag, by Kafka group"), "group_id")[group_id] == 1)
-        must("a queue has its length", shown(*expressions("Ready, by queue"), "queue")["retry:1h"] == 3)
+            for panel in expressions(title):
+                until(f"{panel} shows {name}", lambda: name in shown(panel.replace("topk(10,", "topk(99,"), label))
+        until("a group has its lag", lambda: shown(expressions("Lag, by Kafka group")[0], "group_id")[group_id] == 1)
+        must("a queue has its length", shown(expressions("Ready, by queue")[0], "queue")["retry:1h"] == 3)
         listed = json.loads(ask_http(node.http, "/v1/topics?match=clicks")[1])["items"][0]["held_bytes"]
         until("a topic's size is the console's", lambda: listed > 0 and shown(
             expressions("Size on disk, by topic")[0].replace("topk(10,", "topk(99,"), "topic")["clicks"] == listed)

@@ -113,6 +113,17 @@ partition_view lookup_desk::describe() const {
   return view;
 }
 
+/// Kafka's consumers stop at the first one. Which of several transactions has an ordered group's
+/// key is not known, and a person might roll back the wrong one.
+static std::optional<std::pair<message_offset, undecided_message>>
+blocking_undecided(const transaction_table& table, group_kind kind) {
+  const auto parts = std::ranges::count_if(
+      table.parts().all(), [](const auto& each) { return !each.second.ranges.empty(); });
+  if (kind != group_kind::offsets && std::ssize(table.undecided()) + parts > 1)
+    return std::nullopt;
+  return table.next_undecided({});
+}
+
 caf::result<finding> lookup_desk::explain(const std::string& group) const {
   if (const auto why = served_.context().refusal_for(group))
     return to_error(*why);
@@ -135,7 +146,7 @@ caf::result<finding> lookup_desk::explain(const std::string& group) const {
   const auto fill = leases.fill_of(group);
   facts.pace = gauges_.of(group).pace.at(fill->settled, fill->unsettled, now.steady);
   facts.without_settling = gauges_.of(group).settling.waited(fill->settled, now.steady);
-  if (const auto first = groups.transactions().next_undecided({})) {
+  if (const auto first = blocking_undecided(groups.transactions(), facts.state.policy.kind)) {
     facts.first_undecided = first->first;
     facts.undecided_since = first->second.prepared;
   }

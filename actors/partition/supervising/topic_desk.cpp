@@ -380,11 +380,10 @@ std::optional<failure> topic_desk::check_change(const known_topic_state& t,
                                          std::to_string(replicas_of_nodes_topics()) +
                                          " replicas in this cluster"};
   if (all_.scope.is_clustered() && change.replicas < t.record.min_in_sync)
-    return failure{
-        ec::bad_argument,
-        "topic \"" + t.name + "\" requires " + std::to_string(t.record.min_in_sync) +
-            " replicas to confirm a message (--min-in-sync): it needs at least that many, not " +
-            std::to_string(change.replicas)};
+    return failure{ec::bad_argument,
+                   "topic \"" + t.name + "\" requires " + std::to_string(t.record.min_in_sync) +
+                       " replicas to confirm a message: it needs at least that many, not " +
+                       std::to_string(change.replicas)};
   return check_replicas({.partitions = t.record.partitions,
                          .replicas = change.replicas,
                          .min_in_sync = 1, // the topic goes on, however few nodes live

@@ -196,7 +196,8 @@ found behind_key(const group_facts& f) {
   if (g.behind == 0 || g.behind < g.ready || !f.first)
     return std::nullopt;
   const bool may_be_undecided = g.undecided > 0;
-  if (may_be_undecided && f.first_undecided && g.leased + g.delayed == 0)
+  if (may_be_undecided && f.first_undecided && g.leased + g.delayed == 0 &&
+      f.now - f.undecided_since >= fresh)
     return behind_transaction(f, waits(g.behind) + " behind an undecided one with the same key.");
   return finding{cause::behind_key,
                  waits(g.behind) + " behind an earlier message with the same key" +
@@ -285,21 +286,19 @@ finding nothing(const group_facts& f) {
   return what;
 }
 
-/// Some transaction is always open in a busy topic. A young one is not the cause while the group
-/// has earlier messages to read.
+/// Some transaction is always open in a busy topic, so a young one is no cause.
 found at_fetch_stop(const group_facts& f) {
   if (!f.fetch_stops_at)
     return std::nullopt;
   const auto& g = f.state;
-  const bool has_earlier = f.first && *f.first < *f.fetch_stops_at;
   const auto stop = id_of(f, *f.fetch_stops_at);
   if (f.fetch_stops_at == f.first_undecided) {
-    if (has_earlier && f.now - f.undecided_since < fresh)
+    if (f.now - f.undecided_since < fresh)
       return std::nullopt;
     return behind_transaction(
         f, "Kafka's consumers get no later message until a transaction is decided.");
   }
-  if (has_earlier && g.consumers == 0)
+  if (g.consumers == 0 && f.first && *f.first < *f.fetch_stops_at)
     return std::nullopt;
   return finding{cause::waits_for_time,
                  "Kafka's consumers get nothing from " + stop +

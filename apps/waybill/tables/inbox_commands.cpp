@@ -124,7 +124,8 @@ void replay_partition(client& depot, const wishes& w, std::optional<std::uint64_
     const auto* ago = std::get_if<milliseconds>(&*w.since);
     const auto then = seek({.where = seek_to::kind::time,
                             .at = ago ? this_moment() - *ago : std::get<wall_time>(*w.since),
-                            .only_look = true});
+                            .only_look = true,
+                            .for_good = true}); // a lookup, to which no limit of a skip applies
     // What lies behind the last record is missing, whenever it was published.
     if (then.skipped == 0 && done_until)
       target = {.where = seek_to::kind::offset,

@@ -39,6 +39,7 @@ reply set_topic(call& c) {
                        "retain_bytes, history, trash, "
                        "shared, fetch_ignores_times or kafka_configs");
   change.dry_run = is_dry(c);
+  c.by()->require({need::kind::manage, c.name("topic")}); // a dry run makes no call that does
   return admin::changed_json(admin::change_and_report(c.depot(), c.name("topic"), change));
 }
 

@@ -9,6 +9,7 @@ waybill_test(trace_text_test PROGRAM command_tests SOURCES trace_text_test.cpp L
 waybill_test(groups_text_test PROGRAM command_tests SOURCES backlog_test.cpp why_text_test.cpp LIBRARIES waybill_commands)
 waybill_test(message_record_test PROGRAM command_tests SOURCES message_record_test.cpp LIBRARIES waybill_commands)
 waybill_test(other_input_test PROGRAM command_tests SOURCES other_input_test.cpp LIBRARIES waybill_commands)
+waybill_test(topic_notes_test PROGRAM command_tests SOURCES topic_notes_test.cpp LIBRARIES waybill_commands)
 waybill_test(usage_test PROGRAM command_tests SOURCES usage_test.cpp LIBRARIES waybill_commands)
 waybill_test(ends_test PROGRAM command_tests SOURCES ends_test.cpp LIBRARIES waybill_commands)
 waybill_test(upgrading_test PROGRAM command_tests SOURCES upgrading_test.cpp LIBRARIES waybill_commands)

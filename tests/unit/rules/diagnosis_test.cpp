@@ -164,12 +164,12 @@ TEST_CASE("a limit that holds the group back is named, and else its pace counts"
   CHECK(says(diagnose(f), "delivery.settled-ranges-max is exceeded"));
 }
 
-TEST_CASE("an open transaction is no delay, and a young one hides no other cause", "[diagnosis]") {
+TEST_CASE("an open transaction is no delay, and a young one is no cause", "[diagnosis]") {
   auto f = flowing();
   waits(f, 100);
   f.state.undecided = 5;
   f.first_undecided = at(1'036);
-  f.undecided_since = noon - 1s;
+  f.undecided_since = noon - 1min;
   SECTION("in an ordered group") {
     f.state.behind = 100;
     CHECK(diagnose(f).why == finding::cause::waits_for_transaction);
@@ -182,10 +182,11 @@ TEST_CASE("an open transaction is no delay, and a young one hides no other cause
     f.fetch_stops_at = f.first_undecided;
     CHECK(diagnose(f).why == finding::cause::waits_for_transaction);
     CHECK(diagnose(f).first == at(1'036));
-    f.first = at(7);
+    f.undecided_since = noon - 1s;
     CHECK(diagnose(f).why == finding::cause::no_consumer);
-    f.undecided_since = noon - 1min;
-    CHECK(diagnose(f).why == finding::cause::waits_for_transaction);
+    f.state.consumers = 1;
+    f.state.oldest = f.undecided_since;
+    CHECK(diagnose(f).why == finding::cause::nothing);
     f.first = f.fetch_stops_at = at(7);
     CHECK(diagnose(f).why == finding::cause::waits_for_time);
   }

@@ -48,11 +48,11 @@ export function Decisions({ of, decided }: { of: Transaction; decided: (words: s
         const effect = of[`on_${kind}`];
         const run = async () => {
           await send("post", `/v1/topics/{topic}/transactions/${kind}`, { topic }, { receipts: [receipt] });
-          decided(`${name} is ${done}.`);
+          decided(`${of.needs_manage ? "The transaction" : name} is ${done}.`);
         };
         return (
           effect && (
-            <Action key={kind} label={label} title={`${label} ${name}`} verb={label} whyNot={denied} run={run}>
+            <Action key={kind} label={label} title={`${label} ${of.id ?? name}`} verb={label} whyNot={denied} run={run}>
               <TransactionFacts of={of} />
               <p>{effect} The first decision wins, and cannot be undone.</p>
             </Action>

@@ -51,7 +51,7 @@ const gatewayColumns: Column<Gateway>[] = [
 
 const dropColumns: Column<{ reason: Reason; messages: number; restored: number }>[] = [
   { title: "Reason", cell: (row) => row.reason },
-  { title: "Messages", look: "number", cell: (row) => <Count of={row.messages} /> },
+  { title: "Still dropped", look: "number", cell: (row) => <Count of={row.messages} /> },
   { title: "Restored", look: "number", cell: (row) => <Count of={row.restored} /> },
   { title: "Meaning", look: "wide", cell: (row) => meanings[row.reason] },
 ];

@@ -111,10 +111,6 @@ export const undecidedFigure = ({ topic, undecided }: Schema["GroupRow" | "Topic
   ),
 });
 
-/** A sentence to follow the result of a seek or purge; empty if there are none. */
-export const skippedUndecided = (count: number) =>
-  count > 0 ? ` Up to ${counted(count, "undecided message")} will not be delivered, even after a commit.` : "";
-
 export const transactionWords = {
   committed: "committed",
   undecided: "undecided",

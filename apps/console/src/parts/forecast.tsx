@@ -31,7 +31,7 @@ export const Forecast = ({ ask }: { ask: () => Promise<{ disposal: Schema["Dispo
         </p>
         {undo === "possible" ? (
           <p>
-            {undo_says} That is until about <Time at={until} />.
+            {undo_says} That is until about <Time at={until} />, or a little later.
           </p>
         ) : (
           undo_says && <Notice>{undo_says}</Notice>

@@ -4,7 +4,7 @@ import { useId, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { change, useQuery } from "../data/address";
 import { problemOf, type Problem } from "../data/api";
 import { Trouble } from "./layout";
-import type { Children } from "./text";
+import { Foreign, type Children } from "./text";
 
 export function Field({ label, ...input }: { label: string } & InputHTMLAttributes<HTMLInputElement>) {
   return (
@@ -129,7 +129,9 @@ export function Dialog({ title, close, children }: { title: string; close: () =>
   }, []);
   return (
     <dialog ref={dialog} aria-labelledby={id} onClose={close}>
-      <h2 id={id}>{title}</h2>
+      <h2 id={id}>
+        <Foreign text={title} />
+      </h2>
       {children}
     </dialog>
   );

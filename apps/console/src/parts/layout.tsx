@@ -69,8 +69,8 @@ export function Facts({ of, look = "facts" }: { of: Record<string, ComponentChil
 
 /** The node names an argument by its option, such as `--partition`. In a form, that is the field of the same name. */
 const withLabels = (text: string, form: HTMLFormElement | null | undefined) =>
-  text.replace(/`waybill [^`]*`|`?--([a-z-]+)`?/g, (whole, option = "") => {
-    const field = form?.elements.namedItem(String(option).replaceAll("-", "_"));
+  text.replace(/`waybill [^`]*`|`?--([a-z-]+)`?|\b(confirm)(?==)/g, (whole, option?: string, name?: string) => {
+    const field = form?.elements.namedItem(name ?? option?.replaceAll("-", "_") ?? "");
     const label = field instanceof Element && field.closest("label")?.querySelector("span")?.textContent;
     return label ? `“${label.split(":")[0]}”` : whole;
   });

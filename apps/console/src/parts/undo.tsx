@@ -37,7 +37,7 @@ export const withdrawUndo = (topic: string) => dismiss((each) => each.items[0]?.
 
 /** `missing` has a sentence for each thing that has not come back. @throws Refusal */
 export async function restore(
-  { topic, queue, item }: Item,
+  { topic, queue, item, partition }: Item,
   to?: string,
 ): Promise<{ messages: number; missing: string[] }> {
   const done = await send("post", "/v1/topics/{topic}/trash/restore", { topic }, { item, to });
@@ -48,7 +48,11 @@ export async function restore(
     const [restored, missing] = [offer.restored + messages, [...offer.missing, ...done.missing]];
     if (items.length > 0) return { ...offer, items, restored, missing };
     offer.undone?.();
-    const says = `Undone: ${counted(restored, "message")} restored to ${to ?? queue ?? topic}.`;
+    const name = to ?? queue ?? topic;
+    const says =
+      partition === null
+        ? `Undone: ${name} is back, with ${counted(restored, "unread message")}.`
+        : `Undone: ${counted(restored, "message")} restored to ${name}.`;
     return { key: offer.key, says, items, restored, missing };
   };
   offers.set(offers.value.map(withoutItem));

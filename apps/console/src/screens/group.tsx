@@ -136,7 +136,7 @@ function Whole({ row }: { row: Row }) {
   return (
     <>
       {data?.kafka ? <OfKafka row={row} kafka={data.kafka} /> : <WithLeases row={row} />}
-      <GroupSettings topic={topic} group={group} />
+      <GroupSettings topic={topic} group={group} name={row.kafka_id ?? group} />
     </>
   );
 }

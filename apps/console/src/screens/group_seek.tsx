@@ -1,6 +1,6 @@
 // Sending a group to another position.
 import { useLayoutEffect, useState } from "preact/hooks";
-import { send, type Schema } from "../data/api";
+import { Refusal, send, type Schema } from "../data/api";
 import { useCell } from "../data/cell";
 import { zone } from "../data/choices";
 import { whyNot } from "../data/rights";
@@ -32,15 +32,14 @@ interface Target {
 interface FieldsProps {
   target: Target;
   choose: (target: Target) => void;
-  seek: (dry_run: boolean) => Promise<Schema["GroupSought"]>;
+  /** The dry run of this target, if there has been one. */
+  trial?: Schema["GroupSought"];
+  dryRun: () => Promise<unknown>;
 }
 
-function Fields({ target, choose, seek }: FieldsProps) {
-  const [trial, setTrial] = useState<{ of: Target; sought: Schema["GroupSought"] }>();
+function Fields({ target, choose, trial, dryRun }: FieldsProps) {
   const work = useWork();
   useLayoutEffect(() => choose({ to: "" }), []); // the fields of a new dialog are empty
-  const sought = trial?.of === target && trial.sought;
-  const dryRun = async () => setTrial({ of: target, sought: await seek(true) });
   return (
     <>
       <Field
@@ -61,17 +60,34 @@ function Fields({ target, choose, seek }: FieldsProps) {
           Dry run
         </Button>
       </div>
-      <p role="status">{sought ? <Outcome of={sought} /> : isPoint(target.to) && <From time={target.to} />}</p>
+      <p role="status">{trial ? <Outcome of={trial} /> : isPoint(target.to) && <From time={target.to} />}</p>
       <Trouble problem={work.problem} />
     </>
   );
 }
 
-export function Seek({ topic, group }: { topic: string; group: string }) {
+export function Seek({ topic, group, name }: { topic: string; group: string; name: string }) {
   const [target, choose] = useState<Target>({ to: "" });
   const [done, setDone] = useState<Schema["GroupSought"]>();
   const seek = (dry_run: boolean) =>
     send("post", "/v1/topics/{topic}/groups/{group}/seek", { topic, group }, { ...target, dry_run });
+  const [last, setLast] = useState<{ of: Target; sought: Schema["GroupSought"] }>();
+  const trial = last?.of === target ? last.sought : undefined;
+  const dryRun = async () => {
+    const sought = await seek(true);
+    setLast({ of: target, sought });
+    return sought;
+  };
+  // As on a terminal, unread messages are skipped only after their number has been shown.
+  const run = async () => {
+    if (!trial && (await dryRun()).partitions.some((each) => each.skipped > 0))
+      throw new Refusal({
+        status: 0,
+        code: "rejected",
+        detail: "this skips unread messages: press Seek again to do so",
+      });
+    setDone(await seek(false));
+  };
   return (
     <li>
       <span class="grows" role="status">
@@ -79,12 +95,12 @@ export function Seek({ topic, group }: { topic: string; group: string }) {
       </span>
       <Action
         label="Seek"
-        title={`Reset the offsets of ${group}`}
+        title={`Reset the offsets of ${name}`}
         verb="Seek"
         whyNot={whyNot("manage", { topic })}
-        run={() => seek(false).then(setDone)}
+        run={run}
       >
-        <Fields target={target} choose={choose} seek={seek} />
+        <Fields target={target} choose={choose} trial={trial} dryRun={dryRun} />
       </Action>
     </li>
   );

@@ -130,7 +130,7 @@ const OffsetFacts = ({ policy: { expires_ms } }: { policy: Schema["GroupPolicy"]
 
 const PolicyFields = ({ others }: { others: ReturnType<typeof further> }) => (
   <>
-    <p>An empty field keeps its value.</p>
+    <p>An empty field keeps its value. A length limit also applies to the messages that are waiting now.</p>
     <DurationField label="Lease duration" name="lease" placeholder="such as 30s" />
     <Field label="Attempts" name="attempts" type="number" min={0} />
     <DurationField label="First retry delay" name="delay" placeholder="such as 2s" />
@@ -209,14 +209,14 @@ export function Policy({ topic, group, name = group }: Place & { name?: string }
   );
 }
 
-export function GroupSettings({ topic, group }: Place) {
+export function GroupSettings(props: Place & { name: string }) {
   return (
     <div class="columns">
-      <Policy topic={topic} group={group} />
+      <Policy {...props} />
       <Card title="Danger zone">
         <ul class="list">
-          <Seek topic={topic} group={group} />
-          <GroupRemoval topic={topic} group={group} />
+          <Seek {...props} />
+          <GroupRemoval {...props} />
         </ul>
       </Card>
     </div>

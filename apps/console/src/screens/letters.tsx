@@ -79,7 +79,15 @@ function Filters({ filter }: { filter: LetterFilter }) {
   const chosen = useCell(zone);
   const submit = (event: Event) => {
     const { why, reason, key, since, filter: condition } = enteredIn(event);
-    change({ ...unselected, why, reason, key, since: since && pointOf(since, chosen), filter: condition, after: null });
+    change({
+      ...unselected,
+      why,
+      reason,
+      key,
+      since: since && pointOf(since.replace(/^\d+$/, "$&s"), chosen),
+      filter: condition,
+      after: null,
+    });
   };
   return (
     <form

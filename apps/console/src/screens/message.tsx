@@ -2,6 +2,8 @@
 import { useMemo, useState } from "preact/hooks";
 import { go, linkTo, linkToMessage, linkWith, useQuery, type Names } from "../data/address";
 import { at, request, type Schema } from "../data/api";
+import { useCell } from "../data/cell";
+import { zone } from "../data/choices";
 import { whyNot } from "../data/rights";
 import { Bytes, bytesIn } from "../parts/bytes";
 import { Said, useTopicCrumbs, transactionWords } from "../parts/figures";
@@ -133,6 +135,7 @@ function listed(fields: Record<string, unknown> = {}) {
 function About({ trace }: { trace: Schema["MessageTrace"] }) {
   const { message } = trace;
   const amqp = message?.amqp;
+  const chosen = useCell(zone);
   const isDecoded = ({ name }: Schema["ShownHeader"], at: number) =>
     (message?.kafka && at === 0 && name === "kafka") ||
     (amqp && (name === "amqp" || name === "amqp-to" || Object.keys(amqp.headers).includes(name)));
@@ -178,7 +181,7 @@ function About({ trace }: { trace: Schema["MessageTrace"] }) {
             message?.kafka &&
             listed({
               ...message.kafka,
-              timestamp: message.kafka.timestamp < 0 ? "none" : `${clock(message.kafka.timestamp, "UTC")} UTC`,
+              timestamp: message.kafka.timestamp < 0 ? "none" : clock(message.kafka.timestamp, chosen),
             }),
           Headers: headers.length > 0 && headers,
         }}

@@ -57,10 +57,18 @@ const routingKeyColumn: Column<Row> = {
   cell: (row) => <Bytes of={row.amqp && bytesIn(row.amqp, "routing_key")} most={40} />,
 };
 
-const columnsFor = (rows: Row[]) =>
-  rows.some((row) => row.amqp)
-    ? [...messageColumns.slice(0, 2), routingKeyColumn, ...messageColumns.slice(2)]
-    : messageColumns;
+/** A Kafka group seeks by this time, which the producer has chosen. */
+const timestampColumn: Column<Row> = {
+  title: "Kafka timestamp",
+  cell: ({ kafka }) => <Time at={kafka && kafka.timestamp >= 0 ? kafka.timestamp : null} exact />,
+};
+
+const columnsFor = (rows: Row[]) => [
+  ...messageColumns.slice(0, 2),
+  ...(rows.some((row) => row.kafka) ? [timestampColumn] : []),
+  ...(rows.some((row) => row.amqp) ? [routingKeyColumn] : []),
+  ...messageColumns.slice(2),
+];
 
 /** While `follows`: what is published after the look, the newest first. Where that cannot keep up, it is behind. */
 function useNewer(first: Link<Page> | null | undefined, follows: boolean): Known<Row[]> {
@@ -155,7 +163,7 @@ function Found({ topic, page, filtered }: { topic: string; page: Page; filtered:
   const newer = useNewer(mayFollow ? page.newer : undefined, Boolean(follow));
   const rows = [...(newer.data ?? []), ...((newer.data?.length ?? 0) < 2 * pageOfMessages.limit ? page.items : [])];
   const empty =
-    filtered || page.next ? (
+    filtered || from || page.next ? (
       <Empty>{page.next ? "No match so far. The search continues on the next page." : "No message matches."}</Empty>
     ) : (
       <Empty commands={[command("publish", [topic], { body: "two boxes" })]}>

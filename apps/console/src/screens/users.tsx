@@ -4,6 +4,7 @@ import { go, linkTo, useQuery, type Names } from "../data/address";
 import { at, send, session, type Schema } from "../data/api";
 import { useAsked } from "../data/live";
 import { lacks, whyNot } from "../data/rights";
+import { DurationField } from "../parts/duration_field";
 import { NoMatch } from "../parts/figures";
 import { Action, Field, Filter, type Entered } from "../parts/forms";
 import { Card, Empty, Facts, Screen, When } from "../parts/layout";
@@ -222,7 +223,7 @@ function Tokens({ row: { user, tokens }, changed }: Props) {
   const action = (
     <Action label="New token" title={`New token for ${user}`} verb="Create" whyNot={denied} run={add}>
       <Field label="Name" name="name" placeholder="such as ci" />
-      <Field label="Expires after" name="expires" placeholder="such as 90d; empty: never" />
+      <DurationField label="Expires after" name="expires" placeholder="such as 90d; empty: never" />
     </Action>
   );
   return (

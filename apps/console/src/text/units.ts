@@ -40,4 +40,4 @@ export const sentence = (text: string) =>
       /^(an?|the|there|this|only|no|it|if|line|user|topic|group|node) /,
       (word) => word.charAt(0).toUpperCase() + word.slice(1),
     )
-    .replace(/(?<![.!?])$/, ".");
+    .replace(/(?<=[^.!?])$/, ".");
