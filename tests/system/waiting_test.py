@@ -136,7 +136,7 @@ def another_number(cluster):
     cluster.call("topic", "set", "pair", "--replicas", "2")
     until("one leaves", lambda: len(partition(cluster, "pair")["in_sync"]) == 2)
     code, said = cluster.try_call("topic", "set", "pair", "--replicas", "1")
-    must("never fewer than confirm", code == 1 and "--min-in-sync" in said, said)
+    must("never fewer than confirm", code == 1 and "requires 2 replicas to confirm" in said, said)
     code, said = cluster.try_call("topic", "set", "pair", "--replicas", "4")
     must("nor more than there are nodes", code == 1 and "3 live nodes" in said, said)
     all_is_well(cluster)

@@ -149,9 +149,11 @@ private:
       throw problem{wrong};
     way_ = static_cast<direction>(after[0]);
     const auto places = parts_of(std::string_view{after}.substr(1), '.');
-    if (places.empty() || places.size() > partitions_.size())
+    const bool has_grown = places.size() < partitions_.size() &&
+                           std::ranges::contains(topic_info_.earlier_counts, places.size());
+    if (places.size() != partitions_.size() && !has_grown)
       throw problem{wrong};
-    // The topic has grown since. All messages of a new partition are newer than the cursor.
+    // All messages of a new partition are newer than the cursor.
     if (from_.where != seek_to::kind::time || way_ == direction::backwards)
       for (auto i = places.size(); i < partitions_.size(); ++i)
         partitions_[i].begun = partitions_[i].reached = message_offset{};
