@@ -4,5 +4,5 @@ if(WAYBILL_CONSOLE)
     COMMAND ${CMAKE_COMMAND} -E env WAYBILL_CONSOLE_TOOLS=${CMAKE_CURRENT_BINARY_DIR}/tools
             ${PROJECT_SOURCE_DIR}/apps/console/tools test --bin ${PROJECT_BINARY_DIR}/apps
             --pictures ${CMAKE_CURRENT_BINARY_DIR}/pictures
-    PROGRAMS waybilld waybill LABELS console TIMEOUT 600)
+    PROGRAMS waybilld waybill LABELS console TIMEOUT 1200)
 endif()

@@ -10,7 +10,7 @@ import type { Tests } from "./scene";
 /** Without what differs between two looks, or by the time zone. */
 const plain = (text: string) =>
   text
-    .replace(/(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(\.\d+Z)?/g, "TIME")
+    .replace(/(\d{4}-\d\d-\d\d[T ])?\d\d:\d\d:\d\d(\.\d+)?Z?/g, "TIME")
     .replace(/\s+/g, " ")
     .replace(/\d+ messages wait, (.*?active)\..*?\.( |$)/, "MANY wait, $1. ")
     .trim()

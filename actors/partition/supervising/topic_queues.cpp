@@ -43,7 +43,7 @@ void topic_table::take_queues(const versioned_list& records) {
     if (!now.first.empty())
       of_queues_.insert(queue_topics_[key] = now);
     auto& names = all_.scope.node->figures->amqp->queue_names;
-    if (!now.first.empty())
+    if (queue != nullptr && !now.first.empty())
       names.set(now.first, {queue->name, queue->vhost});
     if (former && !of_queues_.contains({former.mapped().first, true}) &&
         !of_queues_.contains({former.mapped().first, false}))
