@@ -150,11 +150,25 @@ void transfer_house::expect_all_once(const std::string& topic, std::size_t many)
   CHECK(dead == 0);
 }
 
-bool transfer_house::cut_during_transfer(std::uint64_t operations, std::uint64_t seed,
-                                         milliseconds call_timeout) {
+bool transfer_house::cut_during_transfer(std::uint64_t operations, std::uint64_t seed) {
   const auto chosen = offsets();
-  const auto ended = std::make_shared<std::atomic<bool>>(false); // the caller may outlive this call
   env.cut_power_after(operations, {.seed = seed, .mode = tail::torn});
+  return transfer_until_cut(chosen, patience);
+}
+
+void transfer_house::cut_before_target_syncs(tail unsynced) {
+  const auto cut = [this, unsynced](const std::string& file) {
+    if (!env.is_off() && env.contents(file).contains("waybill-redriven-from"))
+      env.power_cut({.mode = unsynced});
+  };
+  env.add({.where = {file_kind::log}, .on = operation::sync, .what = effect::call, .hook = cut});
+  // Nobody answers the call of a node that is not started again.
+  REQUIRE(transfer_until_cut(offsets(), 500ms));
+}
+
+bool transfer_house::transfer_until_cut(const std::vector<message_offset>& chosen,
+                                        milliseconds call_timeout) {
+  const auto ended = std::make_shared<std::atomic<bool>>(false); // the caller may outlive this call
   caller_ = std::jthread{[ended, chosen, call_timeout, server = node.server()] {
     try {
       auto options = quiet();
@@ -168,30 +182,25 @@ bool transfer_house::cut_during_transfer(std::uint64_t operations, std::uint64_t
   }};
   REQUIRE(comes_true(patience, [&] { return *ended || env.is_off(); }));
   env.cancel_cut();
+  env.clear_faults();
   if (!env.is_off()) {
     caller_.join();
     return false;
   }
   REQUIRE(node.await_failure(patience));
   admin_.reset();
-  node.cut_power(seed);
+  node.cut_power(0); // it is off already: this only ends the node
   return true;
 }
 
 std::unique_ptr<transfer_house> cut_at(progress_seen wanted, std::size_t letters,
                                        const std::vector<std::string>& flags) {
-  // Nobody answers the call of a node that is not started again.
-  constexpr milliseconds call_timeout{500};
-  for (std::uint64_t operations = 3; operations < 60; ++operations) {
-    auto house = std::make_unique<transfer_house>(flags);
-    house->begin();
-    house->bury(letters);
-    if (house->cut_during_transfer(operations, operations, call_timeout) &&
-        house->progress() == wanted)
-      return house;
-  }
-  FAIL("no power cut leaves a transfer like that");
-  return nullptr;
+  auto house = std::make_unique<transfer_house>(flags);
+  house->begin();
+  house->bury(letters);
+  house->cut_before_target_syncs(wanted == progress_seen::arrived ? tail::whole : tail::lost);
+  REQUIRE(house->progress() == wanted);
+  return house;
 }
 
 std::unique_ptr<store> transfer_house::open_store() {

@@ -46,9 +46,12 @@ public:
 
   // ---- Between two lives
   /// All dead letters are sent to `bills/1`, and the power fails at the operation after
-  /// `operations` more. The call goes on when the node runs again within `call_timeout`. @returns
-  /// whether it failed before the call had its answer
-  bool cut_during_transfer(std::uint64_t operations, std::uint64_t seed, milliseconds call_timeout);
+  /// `operations` more. The call goes on when the node runs again. @returns whether it failed
+  /// before the call had its answer
+  bool cut_during_transfer(std::uint64_t operations, std::uint64_t seed);
+  /// The same, but the power fails once the target has written the messages. A count of operations
+  /// cannot aim at that moment, because the node's other writes come in between at random.
+  void cut_before_target_syncs(tail unsynced);
   /// @pre the node does not run
   [[nodiscard]] std::unique_ptr<store> open_store();
   [[nodiscard]] std::vector<entry> log_of(const store& from, const partition_id& partition);
@@ -64,11 +67,14 @@ public:
   partition_id source, target; ///< `orders/0`, `bills/1`
 
 private:
+  bool transfer_until_cut(const std::vector<message_offset>& chosen, milliseconds call_timeout);
+
   std::optional<client> admin_;
   std::jthread caller_; ///< its call outlives the node
 };
 
 /// One whose power has failed with a transfer of so many letters to `bills/1` as far as that.
+/// @pre `wanted` is `begun` or `arrived`
 [[nodiscard]] std::unique_ptr<transfer_house> cut_at(progress_seen wanted, std::size_t letters,
                                                      const std::vector<std::string>& flags = {});
 

@@ -146,16 +146,14 @@ TEST_CASE("a power cut at any step of a redrive loses no dead letter and doubles
   constexpr std::size_t many = 5;
   std::map<progress_seen, int> seen;
   int cuts = 0;
-  bool was_cut = true;
-  for (std::uint64_t operations = 0; was_cut; ++operations) {
-    REQUIRE(operations < 200);
-    was_cut = false;
+  const auto cut_after = [&](std::uint64_t operations) {
+    bool was_cut = false;
     for (std::uint64_t seed = 0; seed < 3; ++seed) { // the operation itself is done, or not
       INFO("the power fails after " << operations << " operations, seed " << seed);
       transfer_house house;
       house.begin();
       house.bury(many);
-      if (house.cut_during_transfer(operations, seed, patience)) {
+      if (house.cut_during_transfer(operations, seed)) {
         was_cut = true;
         ++cuts;
         ++seen[house.progress()];
@@ -167,7 +165,12 @@ TEST_CASE("a power cut at any step of a redrive loses no dead letter and doubles
       house.transfer_all("bills", 1);
       house.expect_all_once("bills", many);
     }
-  }
+    return was_cut;
+  };
+  // The node's other writes shift the count at random, so one sweep can step over a state.
+  for (int sweep = 0; sweep < 5 && seen.size() < 4; ++sweep)
+    for (std::uint64_t operations = 0; cut_after(operations); ++operations)
+      REQUIRE(operations < 200);
   std::printf("%d power cuts: %d before it began, %d begun and not sent, %d arrived and not noted, "
               "%d noted\n",
               cuts, seen[progress_seen::nothing], seen[progress_seen::begun],
