@@ -9,6 +9,7 @@ import sys
 import time
 from collections.abc import Callable
 
+from cases import Case
 from support import programs
 
 AMQP_PORT = 5672
@@ -48,19 +49,23 @@ class Waybill:
     """Each test gets an empty node: one starts in a moment, and a test then does alone what it does among the others."""
 
     def __init__(self, binaries: pathlib.Path, work: pathlib.Path) -> None:
-        self.binaries, self.data, self.log = binaries, work / "data", work / "node.log"
+        self.binaries, self.disk, self.memory, self.log = binaries, work, work / "memory", work / "node.log"
+        self.memory.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "tmpfs", self.memory], check=True)
 
-    def before_test(self, host: str) -> None:
-        shutil.rmtree(self.data, ignore_errors=True)
+    def before_test(self, case: Case) -> None:
+        # One sync can outlast a timed test's sleep while other programs write to the disk.
+        data = (self.memory if case.is_timed else self.disk) / "data"
+        shutil.rmtree(data, ignore_errors=True)
         self.log.unlink(missing_ok=True)
-        listen = f"[{host}]" if ":" in host else host
-        self.node = programs.Node(self.binaries, self.data, WAYBILL_PORT, self.log,
+        listen = f"[{case.host}]" if ":" in case.host else case.host
+        self.node = programs.Node(self.binaries, data, WAYBILL_PORT, self.log,
                                   f"--amqp.listen={listen}:{AMQP_PORT}", "--amqp.product=RabbitMQ")
         try:
             self.node.start()
         except SystemExit:
             sys.exit(f"the node does not start; its log ends:\n{end_of(self.log)}")
-        await_port((host, AMQP_PORT), self.node.process.poll, self.log)
+        await_port((case.host, AMQP_PORT), self.node.process.poll, self.log)
 
     def after_test(self) -> str:
         """@returns what went wrong with the broker, if anything"""
@@ -93,8 +98,8 @@ class RabbitMQ:
                                                 stdout=log, stderr=log)
                 await_port(("127.0.0.1", port), self.process.poll, self.log)
 
-    def before_test(self, host: str) -> None:
-        await_port((host, AMQP_PORT), self.process.poll, self.log)
+    def before_test(self, case: Case) -> None:
+        await_port((case.host, AMQP_PORT), self.process.poll, self.log)
         os.truncate(self.log, 0)
 
     def after_test(self) -> str:

@@ -56,7 +56,7 @@ def serve(work: pathlib.Path, binaries: str) -> None:
     broker = brokers.Waybill(pathlib.Path(binaries), work) if binaries else brokers.RabbitMQ(work)
     for line in sys.stdin:
         case = Case(**json.loads(line))
-        broker.before_test(case.host)
+        broker.before_test(case)
         began = time.monotonic()
         passed, output = run_command(case, work)
         seconds = round(time.monotonic() - began, 2)
@@ -89,7 +89,12 @@ def feed(waiting: queue.SimpleQueue[Case], done: queue.SimpleQueue[Outcome | str
 
 
 def run_all(cases: list[Case], jobs: int, binaries: pathlib.Path | None) -> Iterator[Outcome]:
-    """Gives the outcomes as they come. `binaries`: Waybill's; None for RabbitMQ"""
+    """Gives the outcomes as they come. Timed tests run last, one at a time. `binaries`: Waybill's; None for RabbitMQ"""
+    yield from run_together([case for case in cases if not case.is_timed], jobs, binaries)
+    yield from run_together([case for case in cases if case.is_timed], 1, binaries)
+
+
+def run_together(cases: list[Case], jobs: int, binaries: pathlib.Path | None) -> Iterator[Outcome]:
     waiting: queue.SimpleQueue[Case] = queue.SimpleQueue()
     done: queue.SimpleQueue[Outcome | str | None] = queue.SimpleQueue()
     for case in cases:

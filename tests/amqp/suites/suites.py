@@ -48,7 +48,7 @@ def php_amqp(folder: pathlib.Path) -> Found:
             yield file.stem, left_out.get(file.stem, NO_BROKER)
             continue
         yield Case("php-amqp", file.stem, [*PHP, *phpt.options(test), file.with_suffix(".php").name], str(file.parent),
-                   expected=phpt.expected(test))
+                   expected=phpt.expected(test), is_timed="usleep(" in test["FILE"])
 
 
 def node_amqp(folder: pathlib.Path) -> Found:
