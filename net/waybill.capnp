@@ -896,6 +896,7 @@ struct AmqpDefinitions {
     vhost @5 :Text = "/";
     hasRabbitmqRules @6 :Bool;    # only in lists; otherwise it has the rules of 0.2.0
     converts @7 :Bool;            # it must be stored just so, and gets RabbitMQ's rules
+    ifNew @8 :Bool;               # refused if a different one has its name; 0.3.0 ignores this
   }
   exchanges @0 :List(Exchange);
   queues @1 :List(Queue);

@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 namespace waybill::admin {
 
@@ -52,6 +53,9 @@ WAYBILL_TABLE(
         WAYBILL_JSON(arguments, "arguments", "Null if a name in them is not UTF-8")
             .one_of("object null"),
         WAYBILL_JSON(vhost, "vhost"),
+        WAYBILL_JSON(exclusive, "exclusive",
+                     "Only the connection that owns its queue can unbind it")
+            .or_absent(),
         WAYBILL_JSON(missing_to_delete, "missing_to_delete",
                      "With check_grants: a grant that the caller lacks to unbind it")
             .or_absent(),
@@ -269,12 +273,19 @@ std::vector<amqp_queue_info> list_queues(admin_api& cluster, const amqp_selectio
 }
 
 std::vector<amqp_binding_view> list_bindings(admin_api& cluster, const amqp_selection& only) {
+  const auto all = granted_in(cluster, only.vhost);
+  std::set<std::pair<std::string_view, std::string_view>> exclusive;
+  for (const auto& each : all.queues)
+    if (each.exclusive)
+      exclusive.emplace(each.vhost, each.name);
   std::vector<amqp_binding_view> found;
-  for (const auto& each : granted_in(cluster, only.vhost).bindings)
+  for (const auto& each : all.bindings)
     if (auto view = binding_view(each);
         (only.source.empty() || view.source == only.source) &&
-        (only.destination.empty() || view.destination == only.destination))
+        (only.destination.empty() || view.destination == only.destination)) {
+      view.exclusive = !each.to_exchange && exclusive.contains({each.vhost, each.destination});
       found.push_back(std::move(view));
+    }
   std::ranges::stable_sort(found, {}, [](const amqp_binding_view& each) {
     return std::tie(each.vhost, each.source, each.destination, each.routing_key);
   });

@@ -29,6 +29,7 @@ struct amqp_binding_view {
   std::string source, destination, destination_type, routing_key;
   raw_json arguments{};
   std::string vhost{};
+  bool exclusive = false;          ///< of its queue
   std::string missing_to_delete{}; ///< see amqp_grants.hpp
 };
 WAYBILL_HAS_TABLE(amqp_binding_view);
@@ -73,7 +74,8 @@ WAYBILL_HAS_TABLE(amqp_deleted);
                                                         const amqp_removal& request);
 
 // For a caller who means to create something: these throw `bad_argument` if it exists. They read
-// the coordinator's current definitions, but reserve nothing.
+// the coordinator's current definitions, but reserve nothing. Only a policy could then be
+// replaced, which its `if_new` prevents.
 void expect_new_vhost(admin_api& cluster, const std::string& name);
 void expect_new(admin_api& cluster, const amqp_policy_request& request);
 void expect_new(admin_api& cluster, const amqp_exchange_request& request);

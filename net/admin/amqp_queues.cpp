@@ -118,7 +118,7 @@ amqp_queue_details describe_queue(admin_api& cluster, const std::string& name,
       queue->durable};
   for (const auto& each : all.bindings)
     if (!each.to_exchange && each.destination == name)
-      details.bindings.push_back(binding_view(each));
+      details.bindings.emplace_back(binding_view(each)).exclusive = queue->exclusive;
   details.settings = settings_in_effect(*queue, all);
   details.policies = matching_policies(*queue, all);
   return details;

@@ -197,7 +197,9 @@ private:
                                    static_cast<policy_target>(target - policy_target_names.begin()),
                                .priority = what.priority,
                                .definition = what.definition};
-    const auto expected = what.converts ? std::make_shared<const policy_record>(record) : nullptr;
+    const auto expected = what.converts ? stored_policy::same
+                          : what.if_new ? stored_policy::same_or_none
+                                        : stored_policy::any;
     if (declares())
       outcome = co_await all_.at_home(all_.vhosts.set_policy(record, expected));
     else

@@ -202,7 +202,7 @@ task<> vhost_handler::await_applied(std::string vhost) {
     co_await bridge_.sleep(policy_checked_every);
 }
 
-task<result<void>> vhost_handler::set_policy(policy_record what, policy_ptr expected) {
+task<result<void>> vhost_handler::set_policy(policy_record what, stored_policy expected) {
   if (const auto why = check_policy(what))
     co_return failure{ec::bad_argument, why->words};
   const auto known = co_await records_.catch_up();
@@ -221,10 +221,14 @@ task<result<void>> vhost_handler::set_policy(policy_record what, policy_ptr expe
       co_return no_vhost(what.vhost);
     const auto found = view.policies().find(scoped_name{what.vhost, what.name});
     const auto there = found == view.policies().end() ? nullptr : found->second.policy();
-    if (expected && (!there || !says_the_same(*expected, *there)))
+    const bool is_same = there && says_the_same(what, *there);
+    if (expected == stored_policy::same_or_none && there && !is_same)
+      co_return failure{ec::bad_argument, "the " + named("policy", what.name, what.vhost) +
+                                              " already exists: choose another name"};
+    if (expected == stored_policy::same && !is_same)
       co_return failure{ec::bad_argument, named("policy", what.name, what.vhost) +
                                               " has changed meanwhile: run the command again"};
-    if (there && there->rules == what.rules && says_the_same(what, *there))
+    if (is_same && there->rules == what.rules)
       break;
     if (!there && view.policies().size() >= amqp_policies_max)
       co_return too_many_in_cluster("policies", amqp_policies_max);

@@ -7,6 +7,8 @@
 namespace waybill::amqp {
 
 enum class vhost_removal : std::uint8_t { with_queues, if_empty };
+/// What may be stored under a policy's name when it is set.
+enum class stored_policy : std::uint8_t { any, same, same_or_none };
 
 /// Each call may be repeated, and answers once the coordinator and this node's view have the
 /// change.
@@ -23,8 +25,7 @@ public:
   [[nodiscard]] task<result<void>> remove(std::string name, vhost_removal how, std::string user);
   /// These two also wait a few seconds for the leaders of the queues to apply the change.
   /// @errors `bad_argument`, `not_found`, `limit_reached`
-  /// @param expected the record that it must replace, but for id and rules; null: any
-  [[nodiscard]] task<result<void>> set_policy(policy_record what, policy_ptr expected);
+  [[nodiscard]] task<result<void>> set_policy(policy_record what, stored_policy expected);
   [[nodiscard]] task<result<void>> remove_policy(std::string vhost, std::string name);
 
 private:

@@ -17,6 +17,7 @@ WAYBILL_TABLE(amqp_policy_definition, "", "",
                   WAYBILL_WIRE(vhost, "vhost"),
                   WAYBILL_WIRE(has_rabbitmq_rules, "hasRabbitmqRules"),
                   WAYBILL_WIRE(converts, "converts"),
+                  WAYBILL_WIRE(if_new, "ifNew"),
               });
 WAYBILL_TABLE(exchange_definition, "", "",
               {

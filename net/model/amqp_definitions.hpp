@@ -27,6 +27,7 @@ struct amqp_policy_definition {
   bool has_rabbitmq_rules = false; ///< only in lists; otherwise it has those of release 0.2.0
   /// It must be stored just so, and gets RabbitMQ's rules. Needs `declare_amqp_with_request`.
   bool converts = false;
+  bool if_new = false; ///< refused if a different one has its name; 0.3.0 ignores this
 };
 struct exchange_definition {
   std::string name, type;

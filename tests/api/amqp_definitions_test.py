@@ -1,8 +1,11 @@
 #!/usr/bin/python3
 """What commands and HTTP requests declare is what AMQP clients meet, and deleting it never drops messages unasked."""
+import functools
 import json
 import tempfile
+import threading
 import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pika  # type: ignore[import]
@@ -110,6 +113,24 @@ def a_policy_is_set_over_http(s: Served, channel: Any) -> None:
     s.api.refused(404, "not_found", "DELETE", "/v1/amqp/policies/short", SHOP)
     for pattern, text in ("(", "not a valid regular expression"), ("a" * 1025, "1,024 bytes"):
         fails(s, 1, text, "policy", "set", "odd", pattern, '{"max-length": 1}')
+
+
+def only_one_of_simultaneous_new_policies_is_stored(s: Served, _: Any) -> None:
+    writers = 8
+    start = threading.Barrier(writers)
+
+    def create(name: str, priority: int) -> int:
+        start.wait()
+        policy = {"pattern": "^none$", "priority": priority, "definition": {"delivery-limit": 9}}
+        return s.api.ask("PUT", f"/v1/amqp/policies/{name}", SHOP | {"if_new": True}, policy).status
+
+    with ThreadPoolExecutor(writers) as pool:
+        for name in (f"contested-{each}" for each in range(5)):
+            statuses = list(pool.map(functools.partial(create, name), range(writers)))
+            same("one is accepted, and the others are refused", sorted(statuses), [200] + [400] * (writers - 1))
+            stored = [each["priority"] for each in s.api.items("/v1/amqp/policies") if each["policy"] == name]
+            same("the accepted one is stored", stored, [statuses.index(200)])
+            s.api.call("DELETE", f"/v1/amqp/policies/{name}", SHOP)
 
 
 def no_step_of_an_import_drops_messages(s: Served, channel: Any) -> None:
@@ -275,6 +296,7 @@ def main() -> None:
         channel = connection.channel()
         channel.confirm_delivery()
         for test in (declarations_match_those_of_clients, bindings_route_until_they_are_deleted, a_policy_is_set_over_http,
+                     only_one_of_simultaneous_new_policies_is_stored,
                      no_step_of_an_import_drops_messages, a_policy_drops_messages_only_after_a_confirmation,
                      a_queue_takes_over_a_topic_only_without_limits,
                      messages_go_only_after_a_confirmation, a_user_manages_only_its_host,

@@ -26,6 +26,15 @@ except pika.exceptions.ConnectionClosedByBroker as closed:
     print(closed.reply_text, end="")
 `;
 
+/** Binds an exclusive queue, and keeps its connection open. */
+const exclusiveClient = `
+import pika, sys
+channel = pika.BlockingConnection(pika.URLParameters("amqp://" + sys.argv[1])).channel()
+channel.queue_declare("replies", exclusive=True)
+channel.queue_bind("replies", "amq.direct", "own")
+channel.connection.sleep(600)
+`;
+
 function begin(program: string, ...words: string[]) {
   const child = spawn(program, words, { stdio: ["ignore", "pipe", "ignore"] });
   const ended = once(child, "close");
@@ -36,6 +45,24 @@ function begin(program: string, ...words: string[]) {
 }
 
 export const brokersTerms: Tests = {
+  async "the binding of an exclusive queue cannot be removed, and others can"({ page, programs }) {
+    const amqp = await freeAddress();
+    const node = await new Depot(programs).alone(`--amqp.listen=${amqp}`);
+    begin("/usr/bin/python3", "-c", exclusiveClient, amqp);
+    await node.bash(`
+      waybill amqp declare queue jobs
+      waybill amqp bind amq.direct jobs --routing-key shared
+      until [[ $(waybill amqp bindings) == *replies* ]]; do sleep 0.1; done`);
+    const unbind = (text: string) => row(page, text).getByRole("button", { name: "Unbind …" });
+
+    await open(page, `${node.origin}/bindings`);
+    assert.deepEqual([await unbind("replies").isDisabled(), await unbind("jobs").isDisabled()], [true, false]);
+    await toScreen(page, "AMQP");
+    await follow(page.getByRole("main"), "replies");
+    await sees(card(page, "Bindings"), "amq.direct own");
+    assert.ok(await unbind("amq.direct").isDisabled());
+  },
+
   async "a queue has its own screen, and its consumer's connection can be closed"(scene) {
     const { page, programs } = scene;
     const amqp = await freeAddress();

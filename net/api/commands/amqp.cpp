@@ -66,6 +66,7 @@ reply put_amqp_policy(call& c) {
   admin::amqp_policy_request request;
   request.policy.name = c.required("policy");
   c.read(admin::set_policy_arguments(request));
+  request.policy.if_new = is_on(c, "if_new");
   check_if_new(c, request);
   confirm_policy_change(c, request.policy.name, request);
   return json_of(admin::set_policy(c.depot(), request));

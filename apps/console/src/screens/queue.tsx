@@ -55,7 +55,7 @@ export function Unbind({ row, changed }: { row: Binding; changed: Changed }) {
       look="emptying"
       title="Delete the binding"
       verb="Unbind"
-      whyNot={whyMissing(row.missing_to_delete)}
+      whyNot={row.exclusive ? "Only its connection can unbind an exclusive queue." : whyMissing(row.missing_to_delete)}
       run={() => send("post", "/v1/amqp/unbind", { vhost }, body).then(changed)}
     >
       <p>
