@@ -162,8 +162,11 @@ void transfer_house::cut_before_target_syncs(tail unsynced) {
       env.power_cut({.mode = unsynced});
   };
   env.add({.where = {file_kind::log}, .on = operation::sync, .what = effect::call, .hook = cut});
-  // Nobody answers the call of a node that is not started again.
-  REQUIRE(transfer_until_cut(offsets(), 500ms));
+  // Nobody answers the call of a node that is not started again, so its timeout is short. On a busy
+  // machine it can pass before the cut; the call is then repeated.
+  const auto chosen = offsets();
+  REQUIRE(comes_true(patience, [&] { return transfer_until_cut(chosen, 500ms); }));
+  env.clear_faults();
 }
 
 bool transfer_house::transfer_until_cut(const std::vector<message_offset>& chosen,
@@ -182,7 +185,6 @@ bool transfer_house::transfer_until_cut(const std::vector<message_offset>& chose
   }};
   REQUIRE(comes_true(patience, [&] { return *ended || env.is_off(); }));
   env.cancel_cut();
-  env.clear_faults();
   if (!env.is_off()) {
     caller_.join();
     return false;
