@@ -13,24 +13,17 @@ namespace waybill {
 
 namespace {
 
-void add_single(metrics_text& to, std::string_view name, metric_kind kind, std::string_view help,
-                std::uint64_t value) {
-  to.begin(name, kind, help);
-  to.add(value);
-}
-
 /// Clients may send any bytes, and Prometheus refuses a whole page that is not UTF-8.
 std::string client_label(std::string_view name, const std::string& value) {
   return label(name, is_utf8(value) ? value : amqp::escaped(value));
 }
 
 void add_amqp_metrics(metrics_text& to, const amqp_metrics& of) {
-  add_single(to, "waybill_amqp_connections", metric_kind::gauge, "Open AMQP connections.",
-             of.connections.load());
-  add_single(to, "waybill_amqp_channels", metric_kind::gauge, "Open AMQP channels.",
-             of.channels.load());
-  add_single(to, "waybill_amqp_consumers", metric_kind::gauge, "AMQP consumers on this node.",
-             of.consumers.load());
+  to.one("waybill_amqp_connections", metric_kind::gauge, "Open AMQP connections.",
+         of.connections.load());
+  to.one("waybill_amqp_channels", metric_kind::gauge, "Open AMQP channels.", of.channels.load());
+  to.one("waybill_amqp_consumers", metric_kind::gauge, "AMQP consumers on this node.",
+         of.consumers.load());
   to.begin("waybill_amqp_definitions", metric_kind::gauge,
            "What is declared in the cluster, by kind.");
   to.add(label("kind", "vhost"), of.vhosts);
@@ -38,13 +31,12 @@ void add_amqp_metrics(metrics_text& to, const amqp_metrics& of) {
   to.add(label("kind", "queue"), of.queues);
   to.add(label("kind", "binding"), of.bindings);
   to.add(label("kind", "policy"), of.policies);
-  add_single(to, "waybill_amqp_exclusive_bytes", metric_kind::gauge,
-             "Memory that this node's exclusive queues use.", of.exclusive_bytes.load());
-  add_single(to, "waybill_amqp_published", metric_kind::counter,
-             "Messages that AMQP clients published.", of.published.load());
-  add_single(to, "waybill_amqp_publishes_failed", metric_kind::counter,
-             "Published messages that a queue refused, or did not confirm in time.",
-             of.failed.load());
+  to.one("waybill_amqp_exclusive_bytes", metric_kind::gauge,
+         "Memory that this node's exclusive queues use.", of.exclusive_bytes.load());
+  to.one("waybill_amqp_published", metric_kind::counter, "Messages that AMQP clients published.",
+         of.published.load());
+  to.one("waybill_amqp_publishes_failed", metric_kind::counter,
+         "Published messages that a queue refused, or did not confirm in time.", of.failed.load());
   to.begin("waybill_amqp_delivered", metric_kind::counter, "Messages sent to AMQP clients.");
   to.add(label("redelivered", "false"), of.delivered);
   to.add(label("redelivered", "true"), of.redelivered);
@@ -61,17 +53,17 @@ void add_amqp_metrics(metrics_text& to, const amqp_metrics& of) {
 }
 
 void add_kafka_metrics(metrics_text& to, const kafka_metrics& of) {
-  add_single(to, "waybill_kafka_connections", metric_kind::gauge, "Open Kafka connections.",
-             of.connections.load());
-  add_single(to, "waybill_kafka_requests", metric_kind::counter, "Requests of Kafka clients.",
-             of.requests.load());
-  add_single(to, "waybill_kafka_bad_requests", metric_kind::counter,
-             "Malformed, unsupported or oversized requests, which closed their connections.",
-             of.bad_requests.load());
-  add_single(to, "waybill_kafka_produced", metric_kind::counter,
-             "Records confirmed to Kafka clients.", of.produced.load());
-  add_single(to, "waybill_kafka_fetched", metric_kind::counter, "Records sent to Kafka clients.",
-             of.fetched.load());
+  to.one("waybill_kafka_connections", metric_kind::gauge, "Open Kafka connections.",
+         of.connections.load());
+  to.one("waybill_kafka_requests", metric_kind::counter, "Requests of Kafka clients.",
+         of.requests.load());
+  to.one("waybill_kafka_bad_requests", metric_kind::counter,
+         "Malformed, unsupported or oversized requests, which closed their connections.",
+         of.bad_requests.load());
+  to.one("waybill_kafka_produced", metric_kind::counter, "Records confirmed to Kafka clients.",
+         of.produced.load());
+  to.one("waybill_kafka_fetched", metric_kind::counter, "Records sent to Kafka clients.",
+         of.fetched.load());
   to.begin("waybill_kafka_produce_errors", metric_kind::counter,
            "Batches that were not confirmed, by Kafka's error code.");
   for (int code = -1; const auto& each : of.produce_errors) {

@@ -52,15 +52,6 @@ public:
   }
 
 private:
-  template <class Value>
-  void one(std::string_view name, metric_kind kind, std::string_view help, Value value) {
-    to_.begin(name, kind, help);
-    if constexpr (std::is_same_v<Value, microseconds>)
-      to_.add({}, value);
-    else
-      to_.add(std::uint64_t{value});
-  }
-
   /// One value of each row.
   template <class Figures, class Value>
   void each(const std::vector<labelled<Figures>>& rows, std::string_view name, metric_kind kind,
@@ -82,14 +73,16 @@ private:
     const auto& used = frame_.used;
     to_.begin("waybill_build_info", gauge, "The version of the node; always 1.");
     to_.add(label("version", frame_.version), std::uint64_t{1});
-    one("process_cpu_seconds", counter, "CPU time used by the node.",
-        used.cpu_user + used.cpu_system);
-    one("process_resident_memory_bytes", gauge, "Resident memory of the node.", used.memory_bytes);
-    one("process_start_time_seconds", gauge, "Start time of the node, in seconds since 1970.",
-        since_1970(board_.started));
-    one("process_open_fds", gauge, "Open file descriptors: files and connections.",
-        used.open_files);
-    one("process_max_fds", gauge, "Maximum number of open file descriptors.", used.open_files_max);
+    to_.one("process_cpu_seconds", counter, "CPU time used by the node.",
+            used.cpu_user + used.cpu_system);
+    to_.one("process_resident_memory_bytes", gauge, "Resident memory of the node.",
+            used.memory_bytes);
+    to_.one("process_start_time_seconds", gauge, "Start time of the node, in seconds since 1970.",
+            since_1970(board_.started));
+    to_.one("process_open_fds", gauge, "Open file descriptors: files and connections.",
+            used.open_files);
+    to_.one("process_max_fds", gauge, "Maximum number of open file descriptors.",
+            used.open_files_max);
   }
 
   void alarms() {
@@ -115,10 +108,10 @@ private:
     each(sums_.stored, "waybill_topic_stored_bytes", gauge,
          "Size of those messages in one replica; an estimate once some are deleted.",
          [](const auto& s) { return s.bytes; });
-    one("waybill_metrics_left_out", gauge,
-        "Topics without their own series, because this node leads more than "
-        "http.metrics-topics-max.",
-        sums_.left_out);
+    to_.one("waybill_metrics_left_out", gauge,
+            "Topics without their own series, because this node leads more than "
+            "http.metrics-topics-max.",
+            sums_.left_out);
   }
 
   void transactions() {
@@ -257,15 +250,16 @@ private:
     to_.add(label("state", "leading"), now_.partitions.size());
     to_.add(label("state", "following"), board_.following);
     to_.add(label("state", "offline"), board_.offline);
-    one("waybill_partitions_waiting", gauge,
-        "Partitions that cannot confirm messages, because too few of their replicas respond.",
-        sums_.waiting);
-    one("waybill_partitions_under_replicated", gauge,
-        "Partitions with fewer in-sync replicas than configured.", sums_.under_replicated);
-    one("waybill_partitions_at_minimum", gauge,
-        "Partitions that stop confirming messages if one more replica fails.", sums_.at_minimum);
-    one("waybill_leader_changes", counter, "Times that this node became the leader of a partition.",
-        now_.leaderships);
+    to_.one("waybill_partitions_waiting", gauge,
+            "Partitions that cannot confirm messages, because too few of their replicas respond.",
+            sums_.waiting);
+    to_.one("waybill_partitions_under_replicated", gauge,
+            "Partitions with fewer in-sync replicas than configured.", sums_.under_replicated);
+    to_.one("waybill_partitions_at_minimum", gauge,
+            "Partitions that stop confirming messages if one more replica fails.",
+            sums_.at_minimum);
+    to_.one("waybill_leader_changes", counter,
+            "Times that this node became the leader of a partition.", now_.leaderships);
   }
 
   void peers() {
@@ -282,27 +276,27 @@ private:
     for (const auto& [node, peer] : now_.peers)
       if (peer.clock_ahead)
         to_.add(label("peer", node), static_cast<double>(peer.clock_ahead->count()) / 1'000);
-    one("waybill_coordinator_connected", gauge,
-        "Whether the coordinator is reachable from this node.",
-        std::uint64_t{board_.coordinator_up});
+    to_.one("waybill_coordinator_connected", gauge,
+            "Whether the coordinator is reachable from this node.",
+            std::uint64_t{board_.coordinator_up});
   }
 
   void disk() {
     to_.begin("waybill_sync_duration_seconds", histogram, "Duration of synced writes.");
     to_.add({}, board_.syncs.read());
     const auto now = now_.disk.value_or(disk_figures{});
-    one("waybill_syncs", counter, "Calls of fdatasync and fsync.", now.store.sync_calls);
-    one("waybill_written_bytes", counter, "Entries written to the journal.",
-        now.store.bytes_written);
-    one("waybill_pending_bytes", gauge, "Entries waiting to be written.", now.pending_bytes);
-    one("waybill_journal_generations", gauge, "Journal generations on disk.",
-        now.store.generations);
+    to_.one("waybill_syncs", counter, "Calls of fdatasync and fsync.", now.store.sync_calls);
+    to_.one("waybill_written_bytes", counter, "Entries written to the journal.",
+            now.store.bytes_written);
+    to_.one("waybill_pending_bytes", gauge, "Entries waiting to be written.", now.pending_bytes);
+    to_.one("waybill_journal_generations", gauge, "Journal generations on disk.",
+            now.store.generations);
     to_.begin("waybill_disk_free_bytes", gauge, "Free space on the disk of node.data-dir.");
     if (now_.disk)
       to_.add(now.free_bytes);
-    one("waybill_disk_free_min_bytes", gauge,
-        "storage.disk-free-min: publishing is refused below this much free space.",
-        frame_.bounds.storage.disk_free_min);
+    to_.one("waybill_disk_free_min_bytes", gauge,
+            "storage.disk-free-min: publishing is refused below this much free space.",
+            frame_.bounds.storage.disk_free_min);
     trash();
   }
 
@@ -310,16 +304,16 @@ private:
     to_.begin("waybill_trash_messages", gauge, "Messages in the trash of this node's replicas.");
     for (const auto& [cause, count] : now_.trash.messages)
       to_.add(label("cause", cause), count);
-    one("waybill_trash_bytes", gauge, "Disk space that the trash keeps from being reclaimed.",
-        now_.trash.bytes);
-    one("waybill_trash_topics", gauge, "Deleted topics in the trash.", now_.trash.topics);
-    one("waybill_trash_evictions", counter,
-        "Items that this node has had removed before their time.", now_.trash.evictions);
-    one("waybill_history_bytes", gauge,
-        "Bytes of settled messages that this node keeps as history.", now_.trash.history_bytes);
-    one("waybill_history_cuts", counter,
-        "Times that this node has had a partition's history shortened for space.",
-        now_.trash.history_cuts);
+    to_.one("waybill_trash_bytes", gauge, "Disk space that the trash keeps from being reclaimed.",
+            now_.trash.bytes);
+    to_.one("waybill_trash_topics", gauge, "Deleted topics in the trash.", now_.trash.topics);
+    to_.one("waybill_trash_evictions", counter,
+            "Items that this node has had removed before their time.", now_.trash.evictions);
+    to_.one("waybill_history_bytes", gauge,
+            "Bytes of settled messages that this node keeps as history.", now_.trash.history_bytes);
+    to_.one("waybill_history_cuts", counter,
+            "Times that this node has had a partition's history shortened for space.",
+            now_.trash.history_cuts);
   }
 
   void books() {
@@ -330,8 +324,8 @@ private:
               "Time of the least recent audit among the partitions that this node leads.");
     if (sums_.oldest_check != wall_time{})
       to_.add({}, since_1970(sums_.oldest_check));
-    one("waybill_messages_lost", gauge, "Messages in this node's lists of lost messages.",
-        board_.lost.load());
+    to_.one("waybill_messages_lost", gauge, "Messages in this node's lists of lost messages.",
+            board_.lost.load());
   }
 
   void backups() {
@@ -396,8 +390,9 @@ private:
          {"deliveries", all.deliveries.get()},
          {"unpacking", all.unpacking.get()},
          {"producers", all.producers.get()}}};
-    one("waybill_memory_max_bytes", gauge,
-        "memory.bytes-max: the limit for all caches and buffers.", frame_.bounds.memory.bytes_max);
+    to_.one("waybill_memory_max_bytes", gauge,
+            "memory.bytes-max: the limit for all caches and buffers.",
+            frame_.bounds.memory.bytes_max);
     to_.begin("waybill_memory_pool_used_bytes", gauge, "Memory in use, by kind of buffer.");
     for (const auto& [name, pool] : pools)
       to_.add(label("pool", name), pool->used);
@@ -408,9 +403,9 @@ private:
     to_.begin("waybill_memory_pool_denials", counter, "Times that a buffer was refused memory.");
     for (const auto& [name, pool] : pools)
       to_.add(label("pool", name), pool->denials);
-    one("waybill_connections_blocked", gauge,
-        "AMQP and Kafka connections that are blocked until there is memory to publish.",
-        all.blocked_connections.load());
+    to_.one("waybill_connections_blocked", gauge,
+            "AMQP and Kafka connections that are blocked until there is memory to publish.",
+            all.blocked_connections.load());
   }
 
   void limits_used() {
@@ -437,8 +432,9 @@ private:
     to_.begin("waybill_http_duration_seconds", histogram,
               "Time from an HTTP request until its response was ready.");
     to_.add({}, board_.http_answers.read());
-    one("waybill_scrape_duration_seconds", gauge, "Time taken to render the previous metrics page.",
-        microseconds{board_.page_took.load()});
+    to_.one("waybill_scrape_duration_seconds", gauge,
+            "Time taken to render the previous metrics page.",
+            microseconds{board_.page_took.load()});
   }
 
   const figures_board& board_;

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <type_traits>
 
 namespace waybill {
 
@@ -39,6 +40,16 @@ public:
   /// In seconds; a point in time since 1970.
   void add(std::string_view labels, microseconds value);
   void add(std::string_view labels, double value);
+
+  /// A whole metric that has one sample, without labels.
+  template <class Value>
+  void one(std::string_view name, metric_kind kind, std::string_view help, Value value) {
+    begin(name, kind, help);
+    if constexpr (std::is_same_v<Value, microseconds>)
+      add({}, value);
+    else
+      add(std::uint64_t{value});
+  }
 
   template <const auto& Ends>
   void add(std::string_view labels, const histogram<Ends>& what,

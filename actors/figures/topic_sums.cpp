@@ -67,13 +67,17 @@ void add_topic(topic_sums& to, const board_view& board, std::span<const led> par
   to.history.push_back({labels, history});
 }
 
-stored_metrics stored_in(std::span<const led> partitions, const extent_source& extents) {
-  stored_metrics sum;
+log_volume& operator+=(log_volume& sum, const log_volume& other) noexcept {
+  sum.messages += other.messages;
+  sum.bytes += other.bytes;
+  return sum;
+}
+
+log_volume stored_in(std::span<const led> partitions, const extent_source& extents) {
+  log_volume sum;
   for (const auto& each : partitions)
-    if (each.figures->view) {
-      const auto stored = extents(each.partition).stored(*each.figures);
-      sum += {stored.messages, stored.bytes};
-    }
+    if (each.figures->view)
+      sum += extents(each.partition).stored(*each.figures);
   return sum;
 }
 
@@ -92,12 +96,6 @@ compaction_metrics& compaction_metrics::operator+=(const compaction_metrics& oth
   bytes += other.bytes;
   removed += other.removed;
   dirty += other.dirty;
-  return *this;
-}
-
-stored_metrics& stored_metrics::operator+=(const stored_metrics& other) noexcept {
-  messages += other.messages;
-  bytes += other.bytes;
   return *this;
 }
 

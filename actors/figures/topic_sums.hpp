@@ -35,12 +35,6 @@ struct history_metrics {
   history_metrics& operator+=(const history_metrics& other) noexcept;
 };
 
-/// In one replica.
-struct stored_metrics {
-  std::uint64_t messages = 0, bytes = 0;
-  stored_metrics& operator+=(const stored_metrics& other) noexcept;
-};
-
 /// Must not wait for a disk.
 using extent_source = std::function<log_extent(partition_id)>;
 
@@ -50,7 +44,7 @@ struct topic_sums {
   std::vector<labelled<undecided_metrics>> undecided;   ///< by topic
   std::vector<labelled<compaction_metrics>> compaction; ///< likewise
   std::vector<labelled<history_metrics>> history;
-  std::vector<labelled<stored_metrics>> stored; ///< empty without an `extent_source`
+  std::vector<labelled<log_volume>> stored; ///< in one replica; empty without an `extent_source`
   leader_durations took;
   /// Topics without a row; if any, each kind has one row without labels.
   std::uint64_t left_out = 0;

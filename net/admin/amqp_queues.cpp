@@ -3,6 +3,7 @@
 #include "net/admin/amqp_queues.hpp"
 
 #include "net/admin/definitions/policy_preview.hpp"
+#include "net/admin/text.hpp"
 #include "storage/amqp/field_table.hpp"
 #include "storage/amqp/names.hpp"
 #include "storage/amqp/policies.hpp"
@@ -122,6 +123,13 @@ amqp_queue_details describe_queue(admin_api& cluster, const std::string& name,
   details.settings = settings_in_effect(*queue, all);
   details.policies = matching_policies(*queue, all);
   return details;
+}
+
+std::string queue_label(std::string_view queue, std::string_view vhost) {
+  constexpr std::size_t characters_max = 255;
+  return printable(queue, characters_max) + (vhost.empty() || vhost == amqp::default_vhost
+                                                 ? ""
+                                                 : " in " + printable(vhost, characters_max));
 }
 
 } // namespace waybill::admin

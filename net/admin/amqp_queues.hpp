@@ -36,4 +36,7 @@ WAYBILL_HAS_TABLE(amqp_queue_details);
 [[nodiscard]] amqp_queue_details describe_queue(admin_api& cluster, const std::string& name,
                                                 const std::string& vhost);
 
+/// For people: `jobs`, or `jobs in shop` outside the default virtual host.
+[[nodiscard]] std::string queue_label(std::string_view queue, std::string_view vhost = {});
+
 } // namespace waybill::admin

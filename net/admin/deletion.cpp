@@ -5,15 +5,12 @@
 #include "net/admin/groups.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/text.hpp"
-#include "storage/amqp/names.hpp"
 
 #include <algorithm>
 
 namespace waybill::admin {
 
 namespace {
-
-constexpr std::size_t queue_characters_max = 255;
 
 struct deleted_topic {
   std::string_view topic;
@@ -93,13 +90,6 @@ std::string group_forecast(const std::string& subject, const group_info& group) 
          " Other groups keep their messages." + connected_text(consumers);
 }
 
-std::string queue_subject(const amqp_removal& request) {
-  return "Queue " + printable(request.name, queue_characters_max) +
-         (request.vhost == amqp::default_vhost
-              ? ""
-              : " in " + printable(request.vhost, queue_characters_max));
-}
-
 } // namespace
 
 void add_deletion_schemas(schema_set& to) { to.add<deleted_topic, deleted_group, deleted_queue>(); }
@@ -140,7 +130,7 @@ deletion_result delete_group(admin_api& cluster, const deletion_request& request
 deletion_result delete_queue(admin_api& cluster, const amqp_removal& request) {
   const auto details = describe_queue(cluster, request.name, request.vhost);
   const disposal_watch watch{cluster, {disposal_subject::kind::queue, details.queue.topic}};
-  const auto subject = queue_subject(request);
+  const auto subject = "Queue " + queue_label(request.name, request.vhost);
   disposal_report report;
   if (!request.dry_run) {
     remove_queue(cluster, request);

@@ -1,6 +1,7 @@
 // Purges the partitions of a topic, and sums up.
 #include "net/admin/purging.hpp"
 
+#include "net/admin/amqp_queues.hpp"
 #include "net/admin/text.hpp"
 #include "net/admin/transactions.hpp"
 
@@ -9,8 +10,6 @@
 namespace waybill::admin {
 
 namespace {
-
-constexpr std::size_t purged_queue_characters_max = 255;
 
 /// @param up_to the result of a look: later messages stay. None: this call is that look
 std::vector<purged> purge_all(admin_api& depot, const purge_wish& s, std::uint32_t partitions,
@@ -45,8 +44,7 @@ purge_sums sums_of(const purge_wish& s, const std::vector<purged>& partitions,
 
 /// A queue is named as it was declared.
 std::string purge_subject(const topic_info& topic) {
-  return topic.queue.empty() ? "topic " + topic.name
-                             : "queue " + printable(topic.queue, purged_queue_characters_max);
+  return topic.queue.empty() ? "topic " + topic.name : "queue " + queue_label(topic.queue);
 }
 
 std::string undecided_note(const purge_sums& all) {

@@ -1,6 +1,7 @@
 // From a queue's name to its topic, and back.
 #include "apps/waybill/common/queue_names.hpp"
 
+#include "net/admin/amqp_queues.hpp"
 #include "storage/amqp/names.hpp"
 #include "storage/model/trash.hpp"
 
@@ -9,8 +10,6 @@
 namespace waybill::cli {
 
 namespace {
-
-constexpr std::size_t queue_name_characters_max = 255;
 
 bool is_known_topic(context& c, const std::string& topic) {
   try {
@@ -70,10 +69,7 @@ std::string trash_topic_meant(context& c, const std::string& name) {
 }
 
 std::string queue_text(const topic_info& topic) {
-  return printable(topic.queue, queue_name_characters_max) +
-         (topic.vhost.empty() || topic.vhost == amqp::default_vhost
-              ? ""
-              : " in " + printable(topic.vhost, queue_name_characters_max));
+  return admin::queue_label(topic.queue, topic.vhost);
 }
 
 std::string queue_text(client& cluster, const std::string& topic) {

@@ -5,6 +5,7 @@
 #include "apps/waybill/common/queue_names.hpp"
 #include "apps/waybill/common/table.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/amqp_queues.hpp"
 #include "net/admin/requests.hpp"
 #include "net/admin/upgrading.hpp"
 #include "net/client/ask.hpp"
@@ -35,9 +36,7 @@ std::string contents_text(const restored_item& what) {
 std::string subject_of(const trash_item_info& item) {
   const auto group = item.group.empty() ? "" : ", group " + item.group;
   if (!item.queue.empty() && (item.partition || item.kind == "queue"))
-    return "queue " + printable(item.queue, shown_name_max) +
-           (item.vhost == amqp::default_vhost ? ""
-                                              : " in " + printable(item.vhost, shown_name_max)) +
+    return "queue " + admin::queue_label(item.queue, item.vhost) +
            (item.group == amqp::queue_group ? "" : group);
   return item.partition ? partition_text(item.topic, *item.partition) + group
                         : "topic " + item.topic;
