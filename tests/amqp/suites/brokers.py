@@ -54,7 +54,7 @@ class Waybill:
         subprocess.run(["mount", "-t", "tmpfs", "tmpfs", self.memory], check=True)
 
     def before_test(self, case: Case) -> None:
-        # One sync can outlast a timed test's sleep while other programs write to the disk.
+        # One sync can outlast a timed test's limit while other programs write to the disk.
         data = (self.memory if case.is_timed else self.disk) / "data"
         shutil.rmtree(data, ignore_errors=True)
         self.log.unlink(missing_ok=True)

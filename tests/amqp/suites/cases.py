@@ -12,7 +12,7 @@ class Case:
     seconds_max: int = 30
     expected: str = ""  # a regular expression for all that it prints; empty: anything
     host: str = "127.0.0.1"  # where it looks for the broker
-    is_timed: bool = False  # it sleeps for milliseconds and then expects the broker to be done
+    is_timed: bool = False  # it limits the time that the broker may take
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,7 @@ from support.fetching import Pin
 
 HERE = pathlib.Path(__file__).resolve().parent
 PHP = ["php8.2", "-dextension=amqp"]
+PHP_TIME_LIMITS = ("usleep(", "read_timeout", "setReadTimeout(", "setTimeout(")
 
 NO_BROKER = "needs no broker"
 OTHER_HOST = "reaches for another host"
@@ -48,7 +49,7 @@ def php_amqp(folder: pathlib.Path) -> Found:
             yield file.stem, left_out.get(file.stem, NO_BROKER)
             continue
         yield Case("php-amqp", file.stem, [*PHP, *phpt.options(test), file.with_suffix(".php").name], str(file.parent),
-                   expected=phpt.expected(test), is_timed="usleep(" in test["FILE"])
+                   expected=phpt.expected(test), is_timed=any(each in test["FILE"] for each in PHP_TIME_LIMITS))
 
 
 def node_amqp(folder: pathlib.Path) -> Found:
