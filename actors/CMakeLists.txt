@@ -55,7 +55,7 @@ add_library(waybill_rules STATIC
   rules/serving/compaction_handler.cpp rules/serving/growth_handler.cpp rules/serving/sibling_groups.cpp
   rules/serving/part_handler.cpp rules/serving/transaction_home.cpp rules/serving/transaction_keys.cpp
   rules/serving/transaction_names.cpp rules/serving/consumer_leases.cpp
-  rules/replication/offline_reason.cpp)
+  rules/replication/offline_reason.cpp rules/delivery/dispatch_invariants.cpp)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_records waybill_limits)
 
 # A node's replica of the cluster's metadata, and its recovery.
@@ -148,6 +148,7 @@ waybill_units(waybill_rules
   COLD control "/(adoption|can_stop|claimant|deleted_topics|election|lost_record|offline_reason|partition_record)[.]"
   COLD control "/(close_desk|courier|group_desk|group_purges|letter_desk|offset_handler|record_recovery|spread|succession|upgrade)[.]"
   COLD control "/(idle_readers|known_discards|sibling_groups|space_planner|trash_reader)[.]|/access/(logins|users)"
+  HOT invariants "_invariants[.]" # for the simulation, which checks them at every step
   HOT serving "/(access|replication|serving)/"
   HOT delivery .)
 waybill_units(waybill_metadata_rules HOT all .)

@@ -415,6 +415,11 @@ void hosted_leader::leads() {
 }
 
 void hosted_leader::turned() {
+  if (scene_.makes(mistake::keeps_leased_ready))
+    planted_mistakes::keep_leased_ready(rules().leases());
+  if (scene_.makes(mistake::forgets_delayed))
+    planted_mistakes::forget_delayed(rules().leases());
+  demand_invariants(rules().leases());
   if (scene_.makes(mistake::history_from_publish) && rules().is_leading())
     planted_mistakes::backdate_settlements(rules().state());
   if (!scene_.makes(mistake::counts_held_as_waiting) || !rules().is_leading() ||
@@ -443,6 +448,7 @@ void hosted_leader::appended(const entry& e) {
 void hosted_leader::applied(const entry& e, const applied_entry& changes, const own_entry&) {
   const auto& state = rules().state();
   scene_.eyes.leader_applies(at_, rules().leading(), e);
+  demand_invariants(rules().leases());
   if (scene_.makes(mistake::seek_reopens_rollback))
     planted_mistakes::reopen_rollbacks(state, e, rules().leases().listener(now()));
   scene_.eyes.keeps_books(state);

@@ -53,7 +53,9 @@ std::string_view to_string(mistake what) {
       "history counts from the publish alone",
       "a new leader forgets when messages were settled",
       "the planner takes an owed message",
-      "a restore leaves the partition closed"};
+      "a restore leaves the partition closed",
+      "a leased message stays ready",
+      "a delayed message is forgotten"};
   return names.at(static_cast<std::size_t>(what));
 }
 

@@ -84,6 +84,8 @@ enum class mistake : std::uint8_t {
   forgets_settlement_times, ///< a new leader takes all settled messages for long settled
   planner_takes_owed,       ///< a cut of history frees its generations whole
   restores_closed,          ///< the restore of a topic does not undo the closing of its deletion
+  keeps_leased_ready,       ///< a message is in two states
+  forgets_delayed,          ///< a message is in no state
   count_
 };
 [[nodiscard]] std::string_view to_string(mistake what);

@@ -39,6 +39,12 @@ struct planted_mistakes {
   static void reopen_rollbacks(const replicated_state& of, const entry& e,
                                groups_listener* listener);
 
+  // ---- Of a group's dispatcher, in delivery_mistakes.cpp
+  /// Leased messages are also ready.
+  static void keep_leased_ready(deliveries& of);
+  /// Nothing waits for its time any more.
+  static void forget_delayed(deliveries& of);
+
   // ---- Of transactions across partitions, in transaction_mistakes.cpp
   static void forget_holds(served_partition& of);
   /// A transaction that is decided gets the outcome of this request.

@@ -312,6 +312,10 @@ std::vector<std::string_view> words_of(mistake planted) {
     return {"a discarded message is not in the trash", "is released, and not in the trash"};
   case mistake::restores_closed:
     return {"a restored topic stays closed"};
+  case mistake::keeps_leased_ready:
+    return {"is returned, and in another state too"};
+  case mistake::forgets_delayed:
+    return {"and has no state"};
   case mistake::takes_silence_for_refusal:
     return {"committed",          "too few disks",         "another log",
             "this must be true",  "does not go out again", "nobody leads",

@@ -96,6 +96,7 @@ transaction_leader::tampered(transaction_request::kind asked,
 
 void transaction_leader::applied(const entry& /*e*/, const applied_entry& changes,
                                  const own_entry& /*known*/) {
+  demand_invariants(rules().leases());
   const auto* const record = std::get_if<decision_record>(&changes.record);
   if (record == nullptr || !cluster_.makes(transaction_mistake::timeout_keeps_epoch))
     return;
@@ -105,6 +106,7 @@ void transaction_leader::applied(const entry& /*e*/, const applied_entry& change
 }
 
 void transaction_leader::turned() {
+  demand_invariants(rules().leases());
   if (cluster_.makes(transaction_mistake::no_wait_for_finish))
     planted_mistakes::end_waits(served_);
 }

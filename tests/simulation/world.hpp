@@ -23,6 +23,12 @@ inline void demand(bool condition, const char* otherwise) {
   if (!condition)
     throw broken{otherwise};
 }
+/// @param rules have `check_invariants`
+template <class Rules>
+void demand_invariants(const Rules& rules) {
+  if (const auto violation = rules.check_invariants())
+    throw broken{*violation};
+}
 
 class world {
 public:

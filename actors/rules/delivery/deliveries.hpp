@@ -187,7 +187,11 @@ public:
   /// The names of the limits that hold the group back.
   [[nodiscard]] std::vector<std::string> passed_limits(std::string_view group) const;
 
+  /// For tests: it reads the whole state. @returns the first violation, as a sentence
+  [[nodiscard]] std::optional<std::string> check_invariants() const;
+
 private:
+  friend struct planted_mistakes; // of the simulation
   struct impl;
   std::unique_ptr<impl> impl_;
 };

@@ -90,6 +90,7 @@ void dispatch::leave(const group& g, gathering& out, consumer_id who, leaving ho
   silent_.erase(who);
   probations_.erase(who);
   awaited_.erase(who);
+  std::erase_if(requeued_by_, [who](const auto& each) { return each.second == who; });
   consumers_.erase(found);
 }
 
@@ -117,9 +118,13 @@ std::vector<consumer_id> dispatch::consumers() const {
   return all;
 }
 
+bool dispatch::is_open(consumer_id who, const consumer& c) const {
+  return c.room() > 0 && (c.takes_any_size() || c.bytes < c.credit_bytes) &&
+         !silent_.contains(who) && !is_passive(who) && !awaited_.contains(who);
+}
+
 void dispatch::refresh(consumer_id who, const consumer& c) {
-  if (c.room() > 0 && (c.takes_any_size() || c.bytes < c.credit_bytes) && !silent_.contains(who) &&
-      !is_passive(who) && !awaited_.contains(who))
+  if (is_open(who, c))
     open_.insert(who);
   else
     open_.erase(who);
@@ -354,6 +359,7 @@ void dispatch::make_ready(const group& g, offset_range range) {
   returned_.add(range);
   seen_.add(range);
   for (const auto& late : overdue_.inside(range)) {
+    rejected_.add(late); // the cursor goes back when the group becomes ordered
     returned_.remove(late);
     expired_.add(late);
   }

@@ -215,8 +215,13 @@ public:
   next_delayed(const moment& now) const;
   /// Behind another of their key.
   [[nodiscard]] std::uint64_t behind_count() const noexcept { return keys_.behind_count(); }
+  /// As in `deliveries` (dispatch_invariants.cpp).
+  [[nodiscard]] std::optional<std::string> check_invariants(const group& g,
+                                                            message_offset next) const;
 
 private:
+  friend struct planted_mistakes; // of the simulation
+  class checker;
   /// Assumed for a dead letter whose message nobody has looked up.
   static constexpr std::uint64_t size_unknown = 64 << 10;
 
@@ -306,6 +311,7 @@ private:
   void unreserve(consumer_id who);
   void falls_silent(consumer_id who, consumer& c, const moment& now);
   void hear(consumer_id who);
+  [[nodiscard]] bool is_open(consumer_id who, const consumer& c) const;
   /// Keeps `open_` true for this consumer: call after every change of what it holds or may hold.
   void refresh(consumer_id who, const consumer& c);
   [[nodiscard]] static bool fits(const consumer& c, std::uint64_t size);

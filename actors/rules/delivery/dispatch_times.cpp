@@ -74,7 +74,7 @@ void dispatch::watch_expiry(message_offset offset, const message_times& times, c
 void dispatch::expire(const group& g, message_offset offset) {
   const auto one = just(offset);
   overdue_.add(one);
-  if (undecided().contains(offset))
+  if (undecided().contains(offset) || settling_.contains(offset))
     return;
   if (forget_waiting(offset) || is_placed_by_key(g, offset))
     expired_.add(one);

@@ -106,11 +106,11 @@ void dispatch::end_requeuing(offset_range range) {
   if (requeuing_.empty() || requeuing_.remove(range) == 0)
     return;
   for (auto at = requeued_by_.lower_bound(range.first);
-       at != requeued_by_.end() && at->first < range.end; at = requeued_by_.erase(at))
-    if (const auto by = consumers_.find(at->second); by != consumers_.end()) {
-      by->second.requeued.remove(range);
-      refresh(by->first, by->second);
-    }
+       at != requeued_by_.end() && at->first < range.end; at = requeued_by_.erase(at)) {
+    auto& by = consumers_.at(at->second);
+    by.requeued.remove(range);
+    refresh(at->second, by);
+  }
   for (auto at = awaited_.begin(); at != awaited_.end();) {
     at->second.remove(range);
     if (!at->second.empty()) {

@@ -31,6 +31,12 @@ public:
   /// Removes settled messages. @returns the messages that have become current
   std::vector<message_offset> settle(offset_range range);
   [[nodiscard]] std::size_t behind_count() const noexcept { return behind_.size(); }
+  [[nodiscard]] const std::map<message_offset, key_number>& current() const noexcept {
+    return current_;
+  }
+  [[nodiscard]] const std::map<message_offset, key_number>& behind() const noexcept {
+    return behind_;
+  }
   /// Forgets everything. @returns the messages that were behind, ascending
   std::vector<message_offset> clear();
 

@@ -23,6 +23,7 @@ public:
     return removed;
   }
 
+  [[nodiscard]] const std::vector<offset_set>& levels() const noexcept { return levels_; }
   [[nodiscard]] bool empty() const { return !most_urgent(); }
   [[nodiscard]] bool contains(message_offset offset) const {
     return priority_of(offset).has_value();

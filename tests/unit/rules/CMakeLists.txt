@@ -25,7 +25,7 @@ waybill_test(delivery_rules_test
   partition_history_test.cpp space_planner_test.cpp trash_test.cpp
   LIBRARIES waybill_rules)
 waybill_test(delivery_model_test OPTIMISED
-  SOURCES delivery_history.cpp delivery_model_test.cpp LIBRARIES waybill_rules)
+  SOURCES delivery_history.cpp delivery_model_test.cpp delivery_mix_test.cpp LIBRARIES waybill_rules)
 waybill_test(transfers_rules_test SOURCES transfers_test.cpp transfers_model_test.cpp LIBRARIES waybill_rules)
 waybill_test(replicated_state_test
   SOURCES replicated_state_test.cpp rollback_pages_test.cpp LIBRARIES waybill_rules waybill_format CapnProto::capnp)

@@ -28,6 +28,11 @@ inline group_policy plain_policy() {
       .lease = 30s, .attempts_max = 3, .delay = 1s, .factor = 2, .delay_max = 5min, .jitter = 0};
 }
 
+inline void require_invariants(const deliveries& rules) {
+  if (const auto violation = rules.check_invariants())
+    FAIL(*violation);
+}
+
 struct depot {
   explicit depot(delivery_limits l = {}) : limits{l}, rules{l, partition_snapshot{}} {}
   depot(delivery_limits l, const partition_snapshot& from)
@@ -95,15 +100,18 @@ struct depot {
       rules.apply(p->record, p->number, now);
       all.push_back(std::move(p->record));
     }
+    require_invariants(rules);
     return all;
   }
   std::vector<delivery_order> deliver(std::size_t most = 10'000) {
-    return rules.deliver(
+    auto orders = rules.deliver(
         now,
         [this](message_offset o, delivery::wants_key) {
           return std::optional{delivery::message_facts{message_bytes, keys.at(o)}};
         },
         most);
+    require_invariants(rules);
+    return orders;
   }
   std::vector<delivery_order> turn() {
     commit();
@@ -113,6 +121,7 @@ struct depot {
     now.steady += time;
     now.wall += time;
     rules.tick(now, 0.5);
+    require_invariants(rules);
     for (const auto& each : rules.take_lapsed())
       if (!hung.contains(each.consumer))
         CHECK(rules.extend(each.consumer, {}, 0ms, now).lost.empty());

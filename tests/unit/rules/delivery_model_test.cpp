@@ -381,6 +381,7 @@ void history::deliver() {
 }
 
 void history::check_books() {
+  require_invariants(leader_);
   const auto views = leader_.views();
   MUST(views.size() == ref_.groups.size());
   for (const auto& v : views) {

@@ -31,6 +31,43 @@ TEST_CASE("of each key one message is out, and the next comes when it is settled
   CHECK(offsets_of(d.turn()) == ranges{range(3, 5)});
 }
 
+TEST_CASE("an expired message that awaits its burial stays undelivered when order is set and unset",
+          "[delivery][order]") {
+  depot d;
+  d.create("g");
+  d.publish_timed({.expires = d.now.wall + 1s, .queue_ttl = 1s});
+  d.join(ann);
+  CHECK(offsets_of(d.turn()) == ranges{range(0, 1)});
+  d.pass(2s);
+  d.rules.leave(ann, leaving::closed, d.now);
+  for (const auto& policy : {in_order(), plain_policy()}) {
+    d.rules.apply(group_record{group_action::update, "g", policy, {}}, d.now);
+    CHECK_FALSE(d.rules.propose(d.now, 0.5, burials::postponed));
+  }
+  d.join(bob);
+  CHECK(d.deliver().empty());
+  d.commit();
+  CHECK(d.view().counts.expired == 1);
+}
+
+TEST_CASE("a message that gets its turn and expires during its burial is buried once",
+          "[delivery][order]") {
+  depot d;
+  d.create("g", in_order());
+  d.publish_keys({red, red, blue});
+  d.rules.apply_times({{at(1), {.expires = d.now.wall + 1s}}}, d.now);
+  d.join(ann);
+  CHECK(offsets_of(d.turn()) == ranges{range(0, 1), range(2, 3)});
+  CHECK(d.view().behind == 1);
+  CHECK(d.ack(ann, {range(0, 1)}).lost.empty());
+  const auto ack = d.rules.propose(d.now, 0.5);
+  d.rules.overflow("g", range(1, 2));
+  CHECK(d.rules.propose(d.now, 0.5));
+  d.rules.apply(ack->record, ack->number, d.now);
+  d.pass(2s);
+  CHECK_FALSE(d.rules.propose(d.now, 0.5));
+}
+
 TEST_CASE("messages without a key wait for nobody", "[delivery][order]") {
   depot d;
   d.create("g", in_order());
