@@ -61,7 +61,7 @@ target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_re
 # A node's replica of the cluster's metadata, and its recovery.
 add_library(waybill_metadata_rules STATIC
   rules/metadata/marker.cpp rules/metadata/replica.cpp rules/metadata/replica_lines.cpp
-  rules/metadata/replica_repairs.cpp rules/metadata/sync.cpp
+  rules/metadata/replica_invariants.cpp rules/metadata/replica_repairs.cpp rules/metadata/sync.cpp
   rules/metadata/lease.cpp rules/metadata/propagation.cpp rules/metadata/served_records.cpp)
 target_link_libraries(waybill_metadata_rules PUBLIC waybill_nouns)
 

@@ -9,10 +9,6 @@
 
 namespace waybill::simulation {
 
-struct broken_metadata_promise : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
-
 class metadata_clients {
 public:
   struct options {

@@ -67,6 +67,18 @@ public:
 
 } // namespace
 
+TEST_CASE("the invariants find a record that the replica's index of ids lacks") {
+  std::vector<metadata::row> rows{metadata::all_rows().begin(), metadata::all_rows().end()};
+  metadata::replica own{rows, metadata::node_kind::clustered, {}};
+  const auto key = exchange_key("/", "events");
+  own.take(key, {1, to_text(exchange_record{"events", events_id, "direct"})});
+  own.set_in_step(true);
+  CHECK_FALSE(own.check_invariants());
+  for (auto& each : rows) // records of such rows are indexed
+    each.missing = metadata::absence::unproven;
+  CHECK(own.check_invariants() == "record " + key + " disagrees with the index of ids");
+}
+
 TEST_CASE("no node routes by a coordinator that has lost records, until most nodes have answered") {
   modelled_cluster all;
   all.stop(2);

@@ -40,6 +40,7 @@ void metadata_world::disconnect(std::size_t node) {
   if (!std::exchange(own.is_connected, false))
     return;
   at(node).interrupt();
+  check(node);
   own.is_repaired = false;
   own.now = phase::idle;
   note_running();
@@ -112,7 +113,13 @@ void metadata_world::take_written(std::size_t node, const std::string& key,
 
 // ---- Steps --------------------------------------------------------------------------------------
 
+void metadata_world::check(std::size_t node) {
+  if (const auto violation = at(node).records().check_invariants())
+    throw broken_metadata_promise{"at node " + std::to_string(node) + ", " + *violation};
+}
+
 void metadata_world::publish(std::size_t node) {
+  check(node);
   for (auto& [key, record] : take_news(node))
     nodes_.at(node).view[key] = std::move(record.text);
 }
@@ -174,6 +181,7 @@ bool metadata_world::advance(std::size_t node) {
     const auto text = recorded(own.reads.front());
     rules.records().take_evidence(own.reads.front(), {text.empty() ? 0u : 1u, text});
     own.reads.pop_front();
+    check(node);
   } else if (!own.writes.empty()) {
     const auto& [key, over, text] = own.writes.front();
     if (const auto there = records_.find(key);
@@ -187,6 +195,7 @@ bool metadata_world::advance(std::size_t node) {
       return false;
     rules.end_step();
     store(own, rules.records().take_unstored(SIZE_MAX));
+    check(node);
     return true;
   }
   return false;

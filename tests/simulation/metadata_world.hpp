@@ -8,9 +8,15 @@
 
 #include <deque>
 #include <functional>
+#include <stdexcept>
 
 namespace waybill::simulation {
 
+struct broken_metadata_promise : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// Checks a replica's invariants after each of its steps, and throws `broken_metadata_promise`.
 class metadata_world {
 public:
   using records = std::map<std::string, metadata::coordinator_record>;
@@ -91,6 +97,7 @@ private:
     bool has_failed = false; ///< a write of this step
   };
 
+  void check(std::size_t node);
   void publish(std::size_t node);
   void store(node_state& of, const metadata::stored_lines& lines) const;
   void decide(std::size_t node);

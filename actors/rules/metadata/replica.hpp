@@ -114,6 +114,9 @@ public:
   /// Keys of topics whose settings were merged, because nobody could tell which were newer.
   [[nodiscard]] std::set<std::string> take_merged() { return std::exchange(merged_, {}); }
 
+  /// For tests: it reads all records. @returns the first violation, as a sentence
+  [[nodiscard]] std::optional<std::string> check_invariants() const;
+
 private:
   static constexpr marker_number unmarked{UINT64_MAX}, inherited{1};
   struct known_record {
@@ -145,6 +148,7 @@ private:
   /// Whether the object was deleted, or has a later record under another key.
   [[nodiscard]] bool is_obsolete(const std::string& key, const record_facts& facts) const;
   void forget_deletions(marker_number now);
+  [[nodiscard]] const char* violation_of(const std::string& key, const known_record& own) const;
 
   void load(const std::string& name, const std::string& line);
   [[nodiscard]] stored_lines::value_type line_of(const std::string& key) const;
