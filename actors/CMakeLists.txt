@@ -55,7 +55,9 @@ add_library(waybill_rules STATIC
   rules/serving/compaction_handler.cpp rules/serving/growth_handler.cpp rules/serving/sibling_groups.cpp
   rules/serving/part_handler.cpp rules/serving/transaction_home.cpp rules/serving/transaction_keys.cpp
   rules/serving/transaction_names.cpp rules/serving/consumer_leases.cpp
-  rules/replication/offline_reason.cpp rules/delivery/dispatch_invariants.cpp)
+  rules/replication/offline_reason.cpp rules/delivery/dispatch_invariants.cpp
+  rules/delivery/dispatch_states.cpp rules/delivery/drop_head.cpp rules/delivery/expiry_watch.cpp
+  rules/delivery/filter_verdicts.cpp rules/delivery/suspect_list.cpp)
 target_link_libraries(waybill_rules PUBLIC waybill_nouns PRIVATE waybill_amqp_records waybill_limits)
 
 # A node's replica of the cluster's metadata, and its recovery.

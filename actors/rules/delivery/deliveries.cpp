@@ -302,7 +302,7 @@ bool deliveries::may_propose() const { return impl_->seeks_appended == 0; }
 std::size_t deliveries::examine(const moment& now, const filter_lookup& look, std::size_t most,
                                 const gap_lookup& gap_end) {
   advance(now.wall);
-  const dispatch::examination with{impl_->state.next, impl_->state.addressed, look, gap_end};
+  const examination with{impl_->state.next, impl_->state.addressed, look, gap_end};
   std::size_t examined = 0;
   auto at = impl_->groups.upper_bound(impl_->last_examined);
   for (std::size_t served = 0; served < impl_->groups.size() && examined < most; ++served, ++at) {

@@ -140,7 +140,7 @@ std::vector<group_view> deliveries::views(std::span<const std::string> groups) c
     const auto placed = view.leased + view.delayed + view.undecided;
     WAYBILL_ASSERT(unsettled >= placed); // a message is in one place
     view.ready = unsettled - placed;
-    view.unexamined = std::min(view.ready, leading.unexamined_count(impl_->state.next));
+    view.unexamined = std::min(view.ready, leading.filter().unexamined_count(impl_->state.next));
     view.counts = state.counts();
     view.dead_held = state.dead_held();
     view.consumers = leading.shown_consumer_count();

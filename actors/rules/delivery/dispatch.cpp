@@ -1,6 +1,6 @@
 // The leader's half of a group: consumers, leases, settling. See the header; what goes out to whom
-// is in dispatch_deliver.cpp, time in dispatch_times.cpp, the order of keys in
-// dispatch_ordered.cpp.
+// is in dispatch_deliver.cpp, the states of messages in dispatch_states.cpp, time in
+// dispatch_times.cpp, the order of keys in dispatch_ordered.cpp.
 #include "actors/rules/delivery/dispatch.hpp"
 
 #include "storage/model/assert.hpp"
@@ -74,8 +74,8 @@ void dispatch::leave(const group& g, gathering& out, consumer_id who, leaving ho
   if (how == leaving::vanished)
     for (const auto each : spared_suspects(g, who))
       take(who, c, just(each), [this](offset_range piece, const lease&) {
-        suspects_.add(piece);
-        solitary_.add(piece);
+        move(piece, message_state::none, {message_state::suspect});
+        suspects_.isolate(piece);
       });
   const failing why{.why = failed_because::disconnected, .reason = {}, .consumer = c.name};
   const offset_range everything{message_offset{}, message_offset{UINT64_MAX}};
@@ -88,7 +88,7 @@ void dispatch::leave(const group& g, gathering& out, consumer_id who, leaving ho
   leave_keys(who);
   open_.erase(who);
   silent_.erase(who);
-  probations_.erase(who);
+  suspects_.leave(who);
   awaited_.erase(who);
   std::erase_if(requeued_by_, [who](const auto& each) { return each.second == who; });
   consumers_.erase(found);
@@ -97,18 +97,13 @@ void dispatch::leave(const group& g, gathering& out, consumer_id who, leaving ho
 /// Attempts begun for a consumer that leaves or hangs: anybody may have them, under the same
 /// number.
 void dispatch::unreserve(consumer_id who) {
-  for (auto& [offset, meant_for] : starting_) {
+  for (auto& [offset, meant_for] : starting_)
     if (meant_for == who)
       meant_for.reset();
-  }
-  for (auto at = reserved_.begin(); at != reserved_.end();) {
-    if (at->second == who) {
-      returned_.add(just(at->first));
-      at = reserved_.erase(at);
-    } else {
-      ++at;
-    }
-  }
+  for (auto at = reserved_.begin(); at != reserved_.end();)
+    if (const auto [offset, meant_for] = *at++; meant_for == who)
+      move(just(offset), message_state::reserved, {message_state::returned});
+  consumers_.at(who).reserved = 0;
 }
 
 std::vector<consumer_id> dispatch::consumers() const {
@@ -118,16 +113,11 @@ std::vector<consumer_id> dispatch::consumers() const {
   return all;
 }
 
-bool dispatch::is_open(consumer_id who, const consumer& c) const {
-  return c.room() > 0 && (c.takes_any_size() || c.bytes < c.credit_bytes) &&
-         !silent_.contains(who) && !is_passive(who) && !awaited_.contains(who);
-}
-
 void dispatch::refresh(consumer_id who, const consumer& c) {
-  if (is_open(who, c))
-    open_.insert(who);
-  else
+  if (!is_open(who, c))
     open_.erase(who);
+  else if (!open_.contains(who)) // the usual answer, at less cost than an insertion
+    open_.insert(who);
 }
 
 // ---- leases -------------------------------------------------------------------------------------
@@ -202,7 +192,7 @@ settling dispatch::ack(const group& g, gathering& out, consumer_id who,
                        std::span<const offset_range> ranges) {
   proposal_number last;
   auto answer = take_all(who, ranges, [&](consumer&, offset_range piece, const lease&) {
-    settling_.add(piece);
+    move(piece, message_state::none, {message_state::settling});
     last = out.ack(g.name(), piece);
   });
   answer.answered_by = last;
@@ -211,7 +201,7 @@ settling dispatch::ack(const group& g, gathering& out, consumer_id who,
 
 settling dispatch::hold(consumer_id who, std::span<const offset_range> ranges) {
   return take_all(who, ranges, [this](consumer&, offset_range piece, const lease&) {
-    settling_.add(piece);
+    move(piece, message_state::none, {message_state::settling});
     in_transaction_.add(piece);
   });
 }
@@ -238,12 +228,10 @@ settling dispatch::nack(const group& g, gathering& out, consumer_id who, message
 
 std::optional<held_message> dispatch::held(consumer_id who, message_offset offset) const {
   const auto found = consumers_.find(who);
-  if (found == consumers_.end())
+  const auto* const piece = found == consumers_.end() ? nullptr : found->second.lease_of(offset);
+  if (!piece)
     return std::nullopt;
-  const auto piece = found->second.leases.upper_bound(offset);
-  if (piece == found->second.leases.end() || offset < piece->second.first)
-    return std::nullopt;
-  return held_message{{}, found->second.name, piece->second.attempt, piece->second.sums};
+  return held_message{{}, found->second.name, piece->attempt, piece->sums};
 }
 
 settling dispatch::extend(const group& g, consumer_id who, std::span<const offset_range> ranges,
@@ -298,7 +286,7 @@ proposal_number dispatch::fail(const group& g, gathering& out, offset_range piec
   // What may be what consumers die of comes back at a time of its own, whatever the policy says:
   // with another partition's at the same moment it would be in the same hands again.
   constexpr double jitter_of_suspects = 0.2;
-  settling_.add(piece);
+  move(piece, message_state::none, {message_state::settling});
   auto policy = g.policy();
   if (how.why == failed_because::disconnected && of.attempt > 1)
     policy.jitter = std::max(policy.jitter, jitter_of_suspects);
@@ -350,88 +338,6 @@ void dispatch::end_leases(const group& g, gathering& out, const moment& now, spr
     lapsed_.push_back({who, {first, end}});
     falls_silent(who, c, now);
   }
-}
-
-// ---- where a message belongs --------------------------------------------------------------------
-
-/// No longer with anybody, and not counted.
-void dispatch::make_ready(const group& g, offset_range range) {
-  returned_.add(range);
-  seen_.add(range);
-  for (const auto& late : overdue_.inside(range)) {
-    rejected_.add(late); // the cursor goes back when the group becomes ordered
-    returned_.remove(late);
-    expired_.add(late);
-  }
-  // Normally its attempt is recorded. Only what another leader's entry failed meanwhile is not.
-  for (auto at = g.attempts().lower_bound(range.first);
-       at != g.attempts().end() && at->first < range.end; ++at) {
-    const auto one = just(at->first);
-    if (at->second.started <= at->second.failed && returned_.remove(one) > 0) {
-      ready_to_start(g, at->first);
-    }
-  }
-}
-
-/// By its record: ready as it is, ready once started, or waiting. @pre it is in no other place
-void dispatch::place(const group& g, message_offset offset, const moment& now) {
-  const auto one = just(offset);
-  if (g.settled().contains(offset) || undecided().contains(offset) ||
-      in_transaction_.contains(offset))
-    return;
-  if (overdue_.contains(offset) || given_up_.contains(offset)) {
-    expired_.add(one);
-    return;
-  }
-  if (is_placed_by_key(g, offset))
-    return;
-  const auto found = g.attempts().find(offset);
-  if (found == g.attempts().end()) {
-    const auto timed = timed_->find(offset);
-    if (timed == timed_->end())
-      returned_.add(one);
-    else if (const auto wait = arrivals_->until_due(offset, timed->second, now); wait.count() > 0)
-      delayed_.add(offset, now.steady + wait);
-    else
-      ready_at_first(offset);
-    return;
-  }
-  const auto& state = found->second;
-  if (state.started > state.failed) {
-    returned_.add(one);
-  } else if (state.not_before <= now.wall) {
-    ready_to_start(g, offset);
-  } else {
-    delayed_.add(offset, now.steady + (state.not_before - now.wall));
-    if (retries_in_order(g.policy()) && state.failed >= g.policy().attempts_max)
-      paused_.add(one);
-  }
-}
-
-bool dispatch::forget_waiting(message_offset offset) {
-  const auto one = just(offset);
-  if (delayed_.remove(offset))
-    return true;
-  if (const auto found = reserved_.find(offset); found != reserved_.end()) {
-    auto& c = consumers_.at(found->second);
-    --c.reserved;
-    refresh(found->second, c);
-    reserved_.erase(found);
-    return true;
-  }
-  const auto waited = returned_.remove(one) + come_.remove(one) + to_start_.remove(one) +
-                      suspects_.remove(one) + expired_.remove(one) + ranked_.remove(one) +
-                      ranked_retries_.remove(one);
-  return waited > 0 || forget_in_order(offset);
-}
-
-bool dispatch::is_out(message_offset offset) const {
-  if (settling_.contains(offset) || starting_.contains(offset))
-    return true;
-  return std::ranges::any_of(consumers_, [&](const auto& each) {
-    const auto at = each.second.leases.upper_bound(offset);
-    return at != each.second.leases.end() && at->second.first <= offset;
-  });
 }
 
 } // namespace waybill

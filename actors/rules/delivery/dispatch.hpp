@@ -4,13 +4,18 @@
 #pragma once
 
 #include "actors/rules/delivery/arrival_times.hpp"
+#include "actors/rules/delivery/burial_queue.hpp"
 #include "actors/rules/delivery/delivery_types.hpp"
+#include "actors/rules/delivery/drop_head.hpp"
+#include "actors/rules/delivery/expiry_watch.hpp"
+#include "actors/rules/delivery/filter_verdicts.hpp"
 #include "actors/rules/delivery/gathering.hpp"
 #include "actors/rules/delivery/group.hpp"
 #include "actors/rules/delivery/key_order.hpp"
 #include "actors/rules/delivery/offset_set.hpp"
 #include "actors/rules/delivery/priority_levels.hpp"
 #include "actors/rules/delivery/schedule.hpp"
+#include "actors/rules/delivery/suspect_list.hpp"
 #include "actors/rules/delivery/transaction_table.hpp"
 #include "config/limits.hpp"
 #include "storage/model/error.hpp"
@@ -28,7 +33,6 @@
 
 namespace waybill {
 
-class body_sizes;
 class expiry_runs;
 
 /// Spreads one random number over many messages: the first gets the number itself.
@@ -41,24 +45,40 @@ private:
   double next_;
 };
 
-/// An unsettled message below the cursor, or one that has failed before, or that came with a time,
-/// is in exactly one of: a lease, `returned_`, `come_`, `to_start_`, `suspects_`, `delayed_`,
-/// `starting_`, `reserved_`, `expired_`, `settling_`. All others lie at or above the cursor, have
-/// never failed, and are ready for their first delivery. In an ordered group what lies below the
-/// cursor may also be behind another of its key (`keys_`), `promoted_` or `kept_`, and what has
-/// failed is found by the cursor too, since an earlier message of its key comes first. Every call
-/// takes the replicated half it belongs to (`g`), and what it wants committed goes into a
-/// gathering. Nothing happens before `begin`, which comes once all earlier epochs' entries are
-/// applied. An undecided message has no place, except its key's turn, until it is committed.
-/// With priorities, `ranked_` and `ranked_retries_` are two more places.
+/// Where an unsettled message is, unless it is leased.
+enum class message_state : std::uint8_t {
+  none,         ///< settled, undecided, leased, behind its key, or yet to be found by the cursor
+  ranked,       ///< ready for a first attempt, and its priority is known
+  due,          ///< ready for a first delivery: its time has come, or a seek went back
+  returned,     ///< may go out as it is: a first delivery, or an attempt that is recorded
+  to_bury,      ///< to become a dead letter
+  retry,        ///< ready, once its next attempt is recorded
+  ranked_retry, ///< likewise, and its priority is known
+  suspect,      ///< likewise, but perhaps what its consumers died of
+  delayed,      ///< until a time of the steady clock
+  reserved,     ///< its attempt is recorded, and meant for a consumer
+  kept,         ///< first of its key: just promoted, or ready for a consumer that has no room
+  any_waiting,  ///< only as the source of a move: any from `ranked` to `kept`
+  starting,     ///< its attempt is proposed
+  settling      ///< acked, failed or dead in a proposal that is not committed
+};
+
+/// An unsettled message has one lease, or one `message_state`, or waits behind another of its key.
+/// The others are undecided, or lie at or above the cursor. The cursor passes what has failed or
+/// came with a time, since that has a state already; in an ordered group it also finds what has
+/// failed, since an earlier message of its key comes first. `check_invariants` has the details.
+///
+/// Every call takes the replicated half it belongs to (`g`), and what it wants committed goes into
+/// a gathering. Nothing happens before `begin`, which comes once all earlier epochs' entries are
+/// applied.
 class dispatch {
 public:
   /// `timed`: the partition's messages that came with times. All but `limits` outlive this.
   dispatch(const delivery_limits& limits, const timed_messages& timed,
            const arrival_times& arrivals, const transaction_table& transactions,
            const message_offset& horizon)
-      : limits_{limits}, timed_{&timed}, arrivals_{&arrivals},
-        transactions_{&transactions}, horizon_{&horizon}, keys_{limits.keys_max} {}
+      : limits_{limits}, timed_{&timed}, arrivals_{&arrivals}, transactions_{&transactions},
+        filter_{transactions, horizon}, expiry_{timed, arrivals}, keys_{limits.keys_max} {}
 
   /// Takes over from `g`: what an earlier leader had out counts as failed.
   void begin(const group& g, gathering& out, const moment& now, spread random);
@@ -132,21 +152,14 @@ public:
   void released(const group& g, gathering& out, offset_range range, const moment& now);
 
   // ---- the filter
-  struct examination {
-    message_offset next;
-    std::span<const addressed_range> addressed; ///< redriven messages pass every filter
-    const filter_lookup& look;
-    const gap_lookup& gap_end;
-  };
   /// As `deliveries::examine`.
   std::size_t examine(const group& g, gathering& out, const examination& with, std::size_t most,
                       std::set<message_offset>& wanted);
-  /// Roughly: the newest messages count even if they are settled or undecided.
-  [[nodiscard]] std::uint64_t unexamined_count(message_offset next) const;
+  [[nodiscard]] const filter_verdicts& filter() const noexcept { return filter_; }
   /// Gaps in the settled messages that no consumer has caused. Each kind has its own bound.
   [[nodiscard]] std::uint64_t excused_gaps() const {
     return timed_->size() + undecided().range_count() + transactions_->rolled_back().range_count() +
-           ahead_.range_count();
+           filter_.ahead().range_count();
   }
 
   /// As `deliveries::rank`.
@@ -183,7 +196,9 @@ public:
   void bury_loaded(const group& g, gathering& out, const moment& now, const message_lookup& look,
                    std::set<message_offset>& wanted);
   /// Beyond the length limit, and not in a proposal yet.
-  [[nodiscard]] std::uint64_t overflowed_count() const noexcept { return overflowed_.count(); }
+  [[nodiscard]] std::uint64_t overflowed_count() const noexcept {
+    return burials_.overflowed_count();
+  }
 
   // ---- for people and for the books
   /// Out, on its way out, or in a proposal that is not committed.
@@ -191,7 +206,7 @@ public:
   [[nodiscard]] std::uint64_t delayed_count() const noexcept { return delayed_.size(); }
   /// Whether a message has expired, was given up, or is being settled: it may become a dead letter.
   [[nodiscard]] bool has_pending_letters() const {
-    return !overdue_.empty() || !expired_.empty() || !settling_.empty();
+    return !expiry_.overdue().empty() || !burials_.waiting().empty() || !settling_.empty();
   }
   [[nodiscard]] std::vector<offset_range> out_ranges() const;
   [[nodiscard]] std::vector<offset_range> delayed_ranges() const;
@@ -221,7 +236,7 @@ public:
 
 private:
   friend struct planted_mistakes; // of the simulation
-  class checker;
+  friend class dispatch_checker;
   /// Assumed for a dead letter whose message nobody has looked up.
   static constexpr std::uint64_t size_unknown = 64 << 10;
 
@@ -265,6 +280,11 @@ private:
       return std::max(policy.lease, lease_min);
     }
     [[nodiscard]] bool takes_any_size() const { return held == 0 || takes == taking::one; }
+    /// Null: it does not hold the message.
+    [[nodiscard]] const lease* lease_of(message_offset offset) const {
+      const auto at = leases.upper_bound(offset);
+      return at != leases.end() && at->second.first <= offset ? &at->second : nullptr;
+    }
   };
   struct failing {
     failed_because why = failed_because::nack;
@@ -273,15 +293,32 @@ private:
     std::optional<milliseconds> delay = std::nullopt; ///< none: by policy
     after_failure then = after_failure::again;
   };
-  /// The suspects of one consumer.
-  struct probation {
-    std::vector<message_offset> held; ///< begun for it; some may have been settled since
-    std::size_t allowed = 1;          ///< at the same time
-    milliseconds since{};             ///< the last one was begun; on the steady clock
-    std::optional<milliseconds> due;  ///< `allowed` may grow then
+  struct destination {
+    message_state state = message_state::none;
+    consumer_id consumer{};     ///< of `starting`, `reserved` and `kept`
+    std::uint32_t priority = 0; ///< of `ranked` and `ranked_retry`
+    milliseconds until{};       ///< of `delayed`
   };
   struct run; // what is being put together for one consumer
   struct ranking;
+
+  // States (dispatch_states.cpp).
+  /// The one way between states. It takes the range out of `from`, puts all of it in `to`, and
+  /// keeps what depends on either in step. Leases begin in `hand_over` and `put`, and end in
+  /// `take`.
+  /// @pre one message, if `to` has a time or begins an attempt @returns how many were in `from`
+  std::uint64_t move(offset_range range, message_state from, const destination& to);
+  std::uint64_t exit_state(offset_range range, message_state from);
+  void enter_state(offset_range range, const destination& to);
+  void reject(offset_range range, message_state to);
+  void make_ready(const group& g, offset_range range);
+  void place(const group& g, message_offset offset, const moment& now);
+  [[nodiscard]] static message_state retry_state(const group& g, const attempts_state& attempts);
+  [[nodiscard]] destination by_time(message_offset offset, const message_times& times,
+                                    const moment& now) const;
+  [[nodiscard]] bool is_leaving(message_offset offset) const {
+    return settling_.contains(offset) || burials_.waiting().contains(offset);
+  }
 
   template <class Act>
   void take(consumer_id who, consumer& from, offset_range range, Act act);
@@ -298,20 +335,19 @@ private:
   void give_up(const group& g, gathering& out, message_offset offset, const attempts_state& state,
                const moment& now, std::uint64_t bytes = size_unknown);
   void bury_first(const group& g, gathering& out, const moment& now, std::uint64_t bytes);
-  void make_ready(const group& g, offset_range range);
-  void ready_at_first(message_offset offset);
-  void begin_attempt(const group& g, gathering& out, message_offset offset, consumer_id who);
-  [[nodiscard]] bool has(consumer_id who, message_offset offset) const;
-  void place(const group& g, message_offset offset, const moment& now);
+  void begin_attempt(const group& g, gathering& out, message_offset offset, message_state from,
+                     consumer_id who);
+  void place_anew(const group& g, message_offset offset, const moment& now);
   void place_passed(const group& g, offset_range range, const moment& now);
-  bool forget_waiting(message_offset offset);
   void end_leases(const group& g, gathering& out, const moment& now, spread& random);
-  void watch_expiry(message_offset offset, const message_times& times, const moment& now);
   void expire(const group& g, message_offset offset);
   void unreserve(consumer_id who);
   void falls_silent(consumer_id who, consumer& c, const moment& now);
   void hear(consumer_id who);
-  [[nodiscard]] bool is_open(consumer_id who, const consumer& c) const;
+  [[nodiscard]] bool is_open(consumer_id who, const consumer& c) const {
+    return c.room() > 0 && (c.takes_any_size() || c.bytes < c.credit_bytes) &&
+           !silent_.contains(who) && !is_passive(who) && !awaited_.contains(who);
+  }
   /// Keeps `open_` true for this consumer: call after every change of what it holds or may hold.
   void refresh(consumer_id who, const consumer& c);
   [[nodiscard]] static bool fits(const consumer& c, std::uint64_t size);
@@ -330,28 +366,17 @@ private:
 
   // The filter and prepared messages (dispatch_filter.cpp).
   [[nodiscard]] const offset_set& undecided() const { return transactions_->undecided_offsets(); }
-  [[nodiscard]] message_offset verdicts_end() const;
-  [[nodiscard]] bool needs_verdict(message_offset offset) const {
-    return offset < verdicts_end() && (offset >= listed_end_ || unexamined_.contains(offset));
-  }
-  [[nodiscard]] bool stops_for_filter(const group& g, message_offset offset);
   void restart_filter(const group& g, message_offset next);
-  void list_arrivals(const group& g, message_offset next);
-  void list_unexamined(offset_range range);
   [[nodiscard]] offset_range expired_unexamined() const;
   message_offset examine_range(const group& g, gathering& out, const examination& with,
                                offset_range range, std::set<message_offset>& wanted);
-  void reject(offset_range range);
   bool pass_gap(const group& g, gathering& out, const examination& with, message_offset first);
-  void forget_verdicts(offset_range range);
   [[nodiscard]] message_offset first_open(const group& g, message_offset from) const;
 
   [[nodiscard]] offset_set waiting_in(const group& g, offset_range range) const;
-  void withdraw(const group& g, offset_range range);
   [[nodiscard]] bool is_about_to_deliver() const;
   [[nodiscard]] std::uint64_t prefetch_left() const;
-  [[nodiscard]] offset_set take_inherited(const group& g, offset_set& waiting) const;
-  void drop(const group& g, offset_range range);
+  void drop(offset_range range);
 
   // Which message is next (dispatch_priorities.cpp).
   void restart_ranking(const group& g);
@@ -359,9 +384,9 @@ private:
   void rank_first_deliveries(const group& g, message_offset next, ranking& with);
   [[nodiscard]] std::optional<message_offset>
   next_ranked(const group& g, std::optional<message_offset> unranked, message_offset limit) const;
-  [[nodiscard]] bool has_retries() const { return !to_start_.empty() || !ranked_retries_.empty(); }
+  [[nodiscard]] bool has_retries() const { return !retries_.empty() || !ranked_retries_.empty(); }
   void begin_retries(const group& g, gathering& out);
-  void begin_retries_among(const group& g, gathering& out, offset_set& retries,
+  void begin_retries_among(const group& g, gathering& out, const offset_set& retries,
                            const offset_set& ready, std::uint64_t& room);
   [[nodiscard]] bool follows_a_retry(message_offset offset) const;
   [[nodiscard]] bool would_overtake(message_offset offset) const;
@@ -378,25 +403,20 @@ private:
   [[nodiscard]] bool suspect_would_overtake(message_offset offset) const;
 
   // Suspects (dispatch_suspects.cpp).
-  void ready_to_start(const group& g, message_offset offset);
+  [[nodiscard]] suspect_list::holding holding() const;
   [[nodiscard]] std::optional<message_offset> next_suspect(consumer_id who) const;
-  void review_probation(consumer_id who, const moment& now);
   void begin_suspects(const group& g, gathering& out, const moment& now);
   void begin_suspect(const group& g, gathering& out, message_offset offset, consumer_id who,
                      const moment& now);
   void end_probations(const moment& now);
-  [[nodiscard]] std::optional<milliseconds> next_probation_end() const;
   [[nodiscard]] std::vector<message_offset> spared_suspects(const group& g, consumer_id who) const;
 
   // Ordered groups (dispatch_ordered.cpp).
   [[nodiscard]] bool is_switching(const group& g) const { return ordered_ != g.policy().ordered; }
   void keep_order(const group& g, const moment& now);
   void begin_in_order(const group& g, const moment& now);
-  void settle_keys(offset_range range);
-  bool forget_in_order(message_offset offset);
   [[nodiscard]] bool is_placed_by_key(const group& g, message_offset offset) const;
   void start_in_order(const group& g, gathering& out);
-  [[nodiscard]] std::optional<message_offset> suspect_for(consumer_id who) const;
   void leave_keys(consumer_id who);
   void deliver_in_order(const group& g, message_offset next, const moment& now,
                         const message_lookup& look, std::size_t room, run& making,
@@ -414,8 +434,6 @@ private:
   const timed_messages* timed_;
   const arrival_times* arrivals_;
   const transaction_table* transactions_;
-  const message_offset* horizon_; ///< of compaction: earlier offsets may have no message
-  bool has_leases_ = true;
   gate_state gate_ = gate_state::open;
   bool begun_ = false;
   std::size_t pauses_ = 0; ///< of them: nothing goes out
@@ -433,43 +451,27 @@ private:
   offset_set seen_;            ///< unsettled, and were out before without a failed attempt
   bool lacks_message_ = false; ///< the last `deliver` waits for a read
   bool lacks_bytes_ = false;   ///< its next message has fitted no consumer's credit in bytes
-  offset_set returned_; ///< may go out as it is: a first delivery, or an attempt that is recorded
-  offset_set come_;     ///< ready for a first delivery: its time has come, or a seek went back
-  offset_set to_start_; ///< ready, once its next attempt is recorded
-  /// As `to_start_`, but perhaps what its consumers died of: each consumer gets few at a time.
-  offset_set suspects_;
-  offset_set solitary_; ///< suspects that go out with no other: they were spared once
-  std::map<consumer_id, probation> probations_;
-  offset_set settling_;  ///< acked, failed or dead in a proposal that is not committed
-  schedule delayed_;     ///< due when, on the steady clock
-  schedule expiring_;    ///< unsettled messages that will expire, wherever they are
-  offset_set overdue_;   ///< unsettled messages that would have expired, but are out
-  offset_set expired_;   ///< to be buried
-  offset_set given_up_;  ///< have failed for good, but their burial was postponed
-  bool ordered_ = false; ///< as the policy says, as soon as nothing is out the other way
-  key_order keys_;
-  offset_set promoted_; ///< their turn has come, and they have no other place yet
-  std::map<consumer_id, offset_set> kept_; ///< ready, for their key's consumer, that has no room
-  /// The attempt is proposed, and then (`reserved_`) recorded; meant for a consumer; none: it left.
-  std::map<message_offset, std::optional<consumer_id>> starting_;
-  std::map<message_offset, consumer_id> reserved_;
+  offset_set rejected_;        ///< leave without a delivery, and so the cursor passes them
 
+  filter_verdicts filter_;
+  expiry_watch expiry_;
+  drop_head overflow_;
+  bool ordered_ = false; ///< as the policy says, as soon as nothing is out the other way
+
+  // The messages in each state, which `move` puts there.
+  offset_set returned_, due_, retries_, settling_;
+  priority_levels ranked_, ranked_retries_;
+  schedule delayed_;
+  burial_queue burials_;
+  suspect_list suspects_;
+  key_order keys_;
+  std::map<message_offset, std::optional<consumer_id>> starting_; ///< none: its consumer has left
+  std::map<message_offset, consumer_id> reserved_;
   /// Of `settling_`: their acks are held. Under a new leader they may lie beyond the cursor.
   offset_set in_transaction_;
 
-  offset_set overflowed_;        ///< of `expired_`: beyond the length limit
-  message_offset expiry_cursor_; ///< earlier messages of expiry runs are settled or overdue
-  std::optional<milliseconds> expiry_due_; ///< of the next run, on the steady clock
-  /// Until then consumers may be working on what an earlier leader gave them; on the steady clock.
-  std::optional<milliseconds> inherited_leases_end_;
-  bool awaits_inherited_leases_ = false; ///< `drop_oldest` has work to do at their end
-  /// What the earlier leader has kept the waiting messages within.
-  std::uint64_t inherited_length_max_ = UINT64_MAX, inherited_bytes_max_ = UINT64_MAX;
-
-  std::uint32_t priorities_ = 0;                 ///< the highest level of the next two
-  priority_levels ranked_;                       ///< ready for a first attempt
-  priority_levels ranked_retries_;               ///< as `to_start_`
-  bool is_ranking_behind_ = false;               ///< the last `rank` has left ready messages unread
+  std::uint32_t priorities_ = 0;   ///< the highest level of `ranked_` and `ranked_retries_`
+  bool is_ranking_behind_ = false; ///< the last `rank` has left ready messages unread
   std::optional<milliseconds> ranking_deadline_; ///< deliveries wait for `rank` until then
   bool awaits_earlier_ = false; ///< the last `deliver` stopped for a message that may come first
 
@@ -483,16 +485,6 @@ private:
   offset_set requeuing_; ///< of `settling_`: failed, and due again as soon as that is committed
   std::map<message_offset, consumer_id> requeued_by_; ///< of `requeuing_`: the nacks
   std::map<consumer_id, offset_set> awaited_; ///< by a take: what was `requeuing_` when it came
-
-  std::string filter_;        ///< that the verdicts are of
-  message_offset listed_end_; ///< later messages need a verdict, and are not in `unexamined_` yet
-  offset_set unexamined_;     ///< unsettled, not undecided, and without a verdict
-  offset_set ahead_;          ///< match, and lay beyond the cursor at the last examination
-  offset_set rejected_;       ///< filtered and in `settling_`, in `invalid_`, or withdrawn
-  std::map<message_offset, std::string> invalid_; ///< to be buried for this reason
-  bool awaits_verdict_ = false;    ///< the last `deliver` stopped at an unexamined message
-  bool is_filter_stalled_ = false; ///< the last `examine` waits for a read or for burials
-  bool is_filter_due_ = false;     ///< `examine` has work that no other event would bring it to
 };
 
 } // namespace waybill

@@ -11,22 +11,18 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
   recheck_ = false;
   cursor_ = g.floor();
   ordered_ = g.policy().ordered;
-  if (inherited_end_ > g.floor())
-    inherited_leases_end_ = now.steady + g.policy().lease;
-  if (g.policy().overflow == overflow_mode::dead_letter) {
-    inherited_length_max_ = g.policy().max_length.value_or(UINT64_MAX);
-    inherited_bytes_max_ = g.policy().max_bytes.value_or(UINT64_MAX);
-  }
+  overflow_.begin(g, inherited_end_, now);
   // A failover can keep a commit's acks, and lose the end of their part.
   for (const auto& held : transactions_->parts().held_in(g.name()).ranges())
-    for (const auto& open : g.settled().outside(held))
+    for (const auto& open : g.settled().outside(held)) {
+      move(open, message_state::none, {message_state::settling});
       in_transaction_.add(open);
-  settling_ = in_transaction_;
+    }
   restart_filter(g, message_offset{});
   restart_ranking(g);
   if (priorities_ > 0) { // `rank` comes first in a turn, so it needs another one
     fall_behind(now);
-    is_filter_due_ = true;
+    filter_.request_turn();
   }
   for (const auto& [offset, state] : g.attempts()) {
     if (in_transaction_.contains(offset))
@@ -41,7 +37,7 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
   for (const auto& [offset, times] : *timed_) {
     if (g.settled().contains(offset))
       continue;
-    watch_expiry(offset, times, now);
+    expiry_.watch(offset, times, now);
     if (!g.attempts().contains(offset))
       place(g, offset, now);
   }
@@ -50,7 +46,6 @@ void dispatch::begin(const group& g, gathering& out, const moment& now, spread r
 /// It was out with a leader that is no more. The last words about it are kept.
 void dispatch::fail_recorded(const group& g, gathering& out, message_offset offset,
                              const attempts_state& state, const moment& now, spread& random) {
-  settling_.add(just(offset));
   if (is_last_attempt(g.policy(), state.started)) {
     attempts_state last = state;
     last.failed = state.started;
@@ -58,6 +53,7 @@ void dispatch::fail_recorded(const group& g, gathering& out, message_offset offs
     give_up(g, out, offset, last, now);
     return;
   }
+  move(just(offset), message_state::none, {message_state::settling});
   if (retries_in_order(g.policy()))
     requeuing_.add(just(offset));
   out.fail(g.name(),
@@ -72,7 +68,7 @@ void dispatch::fail_recorded(const group& g, gathering& out, message_offset offs
 
 void dispatch::give_up(const group& g, gathering& out, message_offset offset,
                        const attempts_state& state, const moment& now, std::uint64_t bytes) {
-  settling_.add(just(offset));
+  move(just(offset), message_state::any_waiting, {message_state::settling});
   out.bury(g.name(),
            {.offset = offset,
             .attempts = state.failed,

@@ -33,13 +33,11 @@ void dispatch::prepare(const group& g, gathering& out, const moment& now) {
   if (recheck_) {
     recheck_ = false;
     for (const auto& [offset, state] : g.attempts()) {
-      const bool waits = delayed_.contains(offset) || to_start_.contains(offset) ||
-                         suspects_.contains(offset) || ranked_retries_.contains(offset) ||
+      const bool waits = delayed_.contains(offset) || retries_.contains(offset) ||
+                         suspects_.waiting().contains(offset) || ranked_retries_.contains(offset) ||
                          (state.started <= state.failed && is_placed_by_key(g, offset));
-      if (!waits || !is_last_attempt(g.policy(), state.failed))
-        continue;
-      forget_waiting(offset);
-      give_up(g, out, offset, state, now);
+      if (waits && is_last_attempt(g.policy(), state.failed))
+        give_up(g, out, offset, state, now);
     }
   }
   if (is_switching(g))
@@ -51,24 +49,10 @@ void dispatch::prepare(const group& g, gathering& out, const moment& now) {
 }
 
 void dispatch::begin_attempt(const group& g, gathering& out, message_offset offset,
-                             consumer_id who) {
-  starting_.emplace(offset, who);
-  auto& c = consumers_.at(who);
-  ++c.reserved;
-  refresh(who, c);
+                             message_state from, consumer_id who) {
+  move(just(offset), from, {message_state::starting, who});
   last_served_ = who;
   out.start(g.name(), {.offset = offset, .attempt = g.attempts().at(offset).failed + 1});
-}
-
-/// Whether a consumer holds a message, or is about to.
-bool dispatch::has(consumer_id who, message_offset offset) const {
-  if (const auto found = starting_.find(offset); found != starting_.end())
-    return found->second == who;
-  if (const auto found = reserved_.find(offset); found != reserved_.end())
-    return found->second == who;
-  const auto& leases = consumers_.at(who).leases;
-  const auto at = leases.upper_bound(offset);
-  return at != leases.end() && at->second.first <= offset;
 }
 
 // ---- turns --------------------------------------------------------------------------------------
@@ -97,17 +81,9 @@ bool dispatch::may_get_soon(consumer_id who) const {
     return gate_ == gate_state::unknown;
   if (is_passive(who))
     return false;
-  if (lacks_message_ || awaits_verdict_ || awaits_earlier_ || awaited_.contains(who))
+  if (lacks_message_ || filter_.is_awaited() || awaits_earlier_ || awaited_.contains(who))
     return true;
-  if (next_suspect(who))
-    return true;
-  if (!ordered_)
-    return has_retries();
-  for (const auto& range : to_start_.ranges()) // some may belong to another consumer's key
-    for (auto offset = range.first; offset < range.end; offset = after(offset))
-      if (!keys_.turn_of(offset) || keys_.holder(offset).value_or(who) == who)
-        return true;
-  return false;
+  return next_suspect(who) || keys_.first_for(who, retries_) || !ranked_retries_.empty();
 }
 
 // ---- leases that begin --------------------------------------------------------------------------
@@ -132,7 +108,8 @@ void dispatch::hand_over(run& making, consumer_id who, message_offset offset, st
   ++c.held;
   ++held_;
   c.bytes += size;
-  refresh(who, c);
+  if (!is_open(who, c)) // it has only lost room
+    open_.erase(who);
 }
 
 void dispatch::close_run(run& making) {
@@ -202,13 +179,12 @@ bool dispatch::deliver_reserved(const message_lookup& look, std::size_t& room, r
       wanted.insert(offset);
       return false;
     }
-    forget_waiting(offset); // its place is free again, for itself
+    move(just(offset), message_state::reserved, {}); // its room is free again, for itself
     if (!fits(consumers_.at(who), facts->bytes)) {
-      returned_.add(just(offset));
+      move(just(offset), message_state::none, {message_state::returned});
       continue;
     }
-    if (ordered_ && keys_.turn_of(offset))
-      keys_.hold(offset, who);
+    keys_.hold(offset, who);
     hand_over(making, who, offset, g.attempts().at(offset).started, facts->bytes);
     --room;
   }
@@ -231,8 +207,8 @@ std::optional<message_offset> dispatch::next_ready(offset_range fresh, message_o
     next = fresh.first;
   if (!returned_.empty() && (!next || returned_.first() < *next))
     next = returned_.first();
-  if (!come_.empty() && come_.first() < limit && (!next || come_.first() < *next))
-    next = come_.first();
+  if (!due_.empty() && due_.first() < limit && (!next || due_.first() < *next))
+    next = due_.first();
   return next;
 }
 
@@ -241,7 +217,7 @@ void dispatch::deliver_ready(const group& g, message_offset next, const message_
                              std::size_t room, run& making, std::set<message_offset>& wanted) {
   const auto limit = fresh_limit(g, next);
   auto waiting = g.unsettled(next) - out_count() - delayed_.size();
-  waiting -= std::min(waiting, undecided().count() + unexamined_.count());
+  waiting -= std::min(waiting, undecided().count() + filter_.unexamined().count());
   std::uint64_t share = 0; // set below, once somebody can take
   std::uint64_t left = 0;  // of the share of the one whose turn it is
   offset_range fresh = next_fresh(g, limit);
@@ -255,7 +231,7 @@ void dispatch::deliver_ready(const group& g, message_offset next, const message_
     if (priorities_ > 0)
       ready = next_ranked(g, ready, limit);
     awaits_earlier_ = ranking_deadline_ || (ready && would_overtake(*ready));
-    if (!ready || awaits_earlier_ || waits_for_pause(*ready) || stops_for_filter(g, *ready))
+    if (!ready || awaits_earlier_ || waits_for_pause(*ready) || filter_.stops_delivery(g, *ready))
       return;
     const auto offset = *ready;
     const auto facts = look(offset, wants_key::no);
@@ -274,12 +250,10 @@ void dispatch::deliver_ready(const group& g, message_offset next, const message_
     awaits_earlier_ = follows_a_retry(offset) && consumers_.at(last_served_).takes == taking::one;
     if (awaits_earlier_)
       return;
-    const auto one = just(offset);
-    if (fresh.first < fresh.end && offset == fresh.first) {
+    if (fresh.first < fresh.end && offset == fresh.first)
       fresh.first = cursor_ = after(offset);
-    } else if (ranked_.remove(one) == 0 && come_.remove(one) == 0) {
-      returned_.remove(one);
-    }
+    else
+      move(just(offset), message_state::any_waiting, {});
     hand_over(making, last_served_, offset, attempt_of(g, offset), facts->bytes);
     --left;
     --room;
@@ -291,8 +265,9 @@ void dispatch::deliver(const group& g, message_offset next, const moment& now,
                        std::vector<delivery_order>& orders, std::set<message_offset>& wanted) {
   if (!begun_ || pauses_ > 0 || most == 0)
     return;
-  awaits_verdict_ = awaits_earlier_ = lacks_bytes_ = false;
-  list_arrivals(g, next);
+  awaits_earlier_ = lacks_bytes_ = false;
+  filter_.begin_delivering();
+  filter_.list_arrivals(g, next);
   keep_order(g, now);
   choose_active(g);
   if (is_switching(g))

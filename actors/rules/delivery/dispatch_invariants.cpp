@@ -20,9 +20,10 @@ offset_set offsets_in(const std::map<message_offset, Value>& messages) {
 } // namespace
 
 /// One check. It keeps the first violation.
-class dispatch::checker {
+class dispatch_checker {
 public:
-  checker(const dispatch& of, const group& g, message_offset next) : d_{of}, g_{g}, next_{next} {}
+  dispatch_checker(const dispatch& of, const group& g, message_offset next)
+      : d_{of}, g_{g}, next_{next} {}
 
   std::optional<std::string> run() && {
     check_consumers();
@@ -79,12 +80,12 @@ private:
     require_disjoint(messages, state, tracked_, "and in another state too");
     require_disjoint(messages, state, g_.settled(), "and settled");
     require(messages.end() <= next_, messages.first(), state, "and beyond the log");
-    if (&messages != &d_.come_ || !d_.ordered_) // there it goes on to hold up its key
+    if (&messages != &d_.due_ || !d_.ordered_) // there it goes on to hold up its key
       require_disjoint(messages, state, d_.undecided(), "and undecided");
     tracked_.unite(messages);
   }
 
-  void check_consumer(consumer_id who, const consumer& c);
+  void check_consumer(consumer_id who, const dispatch::consumer& c);
   void check_consumers();
   void check_states();
   void check_attempts();
@@ -101,7 +102,7 @@ private:
   std::optional<std::string> violation_;
 };
 
-void dispatch::checker::check_consumer(consumer_id who, const consumer& c) {
+void dispatch_checker::check_consumer(consumer_id who, const dispatch::consumer& c) {
   std::uint64_t held = 0, bytes = 0, reserved = 0;
   for (const auto& [end, each] : c.leases) {
     require(each.first < end, "a lease is empty");
@@ -125,7 +126,7 @@ void dispatch::checker::check_consumer(consumer_id who, const consumer& c) {
   require(d_.open_.contains(who) == d_.is_open(who, c), "the open consumers are outdated");
 }
 
-void dispatch::checker::check_consumers() {
+void dispatch_checker::check_consumers() {
   std::size_t leases = 0;
   for (const auto& [who, c] : d_.consumers_) {
     check_consumer(who, c);
@@ -138,7 +139,8 @@ void dispatch::checker::check_consumers() {
     return std::ranges::all_of(by_consumer, [&](auto& each) { return has_joined(each.first); });
   };
   require(std::ranges::all_of(d_.open_, has_joined) && have_joined(d_.silent_) &&
-              have_joined(d_.probations_) && have_joined(d_.awaited_) && have_joined(d_.kept_),
+              have_joined(d_.suspects_.probations_) && have_joined(d_.awaited_) &&
+              have_joined(d_.keys_.kept_),
           "a consumer that has left is remembered");
   for (const auto& [offset, who] : d_.starting_)
     require(!who || has_joined(*who), offset, "starting", "and its consumer has left");
@@ -149,34 +151,34 @@ void dispatch::checker::check_consumers() {
 }
 
 /// No message is in two states, and no settled or undecided one is in any.
-void dispatch::checker::check_states() {
+void dispatch_checker::check_states() {
   note_state(leased_, "leased");
   note_state(d_.returned_, "returned");
-  note_state(d_.come_, "due");
-  note_state(d_.to_start_, "a retry");
-  note_state(d_.suspects_, "a suspect");
+  note_state(d_.due_, "due");
+  note_state(d_.retries_, "a retry");
+  note_state(d_.suspects_.waiting_, "a suspect");
   note_state(offsets_in(d_.delayed_.times()), "delayed");
   note_state(offsets_in(d_.starting_), "starting");
   note_state(offsets_in(d_.reserved_), "reserved");
-  note_state(d_.expired_, "to be buried");
+  note_state(d_.burials_.waiting_, "to be buried");
   note_state(d_.settling_, "settling");
   for (const auto& level : d_.ranked_.levels())
     note_state(level, "ranked");
   for (const auto& level : d_.ranked_retries_.levels())
     note_state(level, "a ranked retry");
-  for (const auto& [who, some] : d_.kept_)
+  for (const auto& [who, some] : d_.keys_.kept_)
     note_state(some, "kept for a consumer");
 }
 
 /// The state of a message agrees with its replicated attempts.
-void dispatch::checker::check_attempts() {
+void dispatch_checker::check_attempts() {
   const auto attempted = offsets_in(g_.attempts());
-  for (const auto* const retries : {&d_.to_start_, &d_.suspects_})
+  for (const auto* const retries : {&d_.retries_, &d_.suspects_.waiting_})
     require_subset(*retries, "a retry", {&attempted}, "and has no attempt");
   for (const auto& level : d_.ranked_retries_.levels())
     require_subset(level, "a ranked retry", {&attempted}, "and has no attempt");
   for (const auto& [offset, state] : g_.attempts()) {
-    require(!d_.come_.contains(offset) && !d_.ranked_.contains(offset), offset,
+    require(!d_.due_.contains(offset) && !d_.ranked_.contains(offset), offset,
             "ready for its first attempt", "and has had one");
     require(state.started > state.failed ||
                 !(d_.returned_.contains(offset) || d_.reserved_.contains(offset)),
@@ -185,9 +187,9 @@ void dispatch::checker::check_attempts() {
 }
 
 /// What is noted about a message ends with the state that it is about.
-void dispatch::checker::check_subsets() {
+void dispatch_checker::check_subsets() {
   const auto* const settling = &d_.settling_;
-  const auto* const expired = &d_.expired_;
+  const auto* const to_bury = &d_.burials_.waiting_;
   require_subset(d_.in_transaction_, "held by a transaction", {settling}, "and not settling");
   require_subset(d_.requeuing_, "requeuing", {settling}, "and not settling");
   require_subset(offsets_in(d_.requeued_by_), "requeued", {&d_.requeuing_}, "and not requeuing");
@@ -195,47 +197,49 @@ void dispatch::checker::check_subsets() {
     require(!some.empty(), "a take waits for nothing");
     require_subset(some, "awaited", {&d_.requeuing_}, "and not requeuing");
   }
-  require_subset(d_.overflowed_, "beyond the limit", {expired}, "and not to be buried");
-  require_subset(d_.given_up_, "given up", {expired, settling}, "and not to be buried");
-  require_subset(d_.rejected_, "rejected", {expired, settling}, "and not leaving");
-  require_subset(offsets_in(d_.invalid_), "invalid", {&d_.rejected_}, "and not rejected");
+  require_subset(d_.burials_.overflowed_, "beyond the limit", {to_bury}, "and not to be buried");
+  require_subset(d_.burials_.given_up_, "given up", {to_bury, settling}, "and not to be buried");
+  require_subset(d_.rejected_, "rejected", {to_bury, settling}, "and not leaving");
+  require_subset(offsets_in(d_.burials_.invalid_), "invalid", {&d_.rejected_}, "and not rejected");
   const auto starting = offsets_in(d_.starting_);
   // None of these leads to a delivery without `place` or `make_ready`, which bury it.
-  require_subset(d_.overdue_, "overdue",
-                 {expired, settling, &leased_, &starting, &d_.promoted_, &d_.undecided()},
+  require_subset(d_.expiry_.overdue_, "overdue",
+                 {to_bury, settling, &leased_, &starting, &d_.keys_.promoted_, &d_.undecided()},
                  "and may still be delivered");
-  require_disjoint(d_.unexamined_, "unexamined", d_.undecided(), "and undecided");
-  require_disjoint(d_.unexamined_, "unexamined", g_.settled(), "and settled");
-  require_disjoint(d_.ahead_, "matched", g_.settled(), "and settled");
+  require_disjoint(d_.filter_.unexamined(), "unexamined", d_.undecided(), "and undecided");
+  require_disjoint(d_.filter_.unexamined(), "unexamined", g_.settled(), "and settled");
+  require_disjoint(d_.filter_.ahead(), "matched", g_.settled(), "and settled");
   require_disjoint(d_.seen_, "seen", g_.settled(), "and settled");
-  require_disjoint(d_.solitary_, "solitary", g_.settled(), "and settled");
-  require_disjoint(d_.overdue_, "overdue", g_.settled(), "and settled");
-  require_disjoint(offsets_in(d_.expiring_.times()), "expiring", g_.settled(), "and settled");
+  require_disjoint(d_.suspects_.solitary_, "solitary", g_.settled(), "and settled");
+  require_disjoint(d_.expiry_.overdue_, "overdue", g_.settled(), "and settled");
+  require_disjoint(offsets_in(d_.expiry_.expiring_.times()), "expiring", g_.settled(),
+                   "and settled");
 }
 
 /// A message that waits in its key's queue has no state, unless it leaves without a delivery.
-void dispatch::checker::check_order() {
-  require(d_.ordered_ || (d_.keys_.current().empty() && d_.promoted_.empty() && d_.kept_.empty()),
+void dispatch_checker::check_order() {
+  require(d_.ordered_ ||
+              (d_.keys_.current_.empty() && d_.keys_.promoted_.empty() && d_.keys_.kept_.empty()),
           "an unordered group has keys");
   if (!d_.ordered_)
     return;
-  behind_ = offsets_in(d_.keys_.behind());
-  const auto current = offsets_in(d_.keys_.current());
+  behind_ = offsets_in(d_.keys_.behind_);
+  const auto current = offsets_in(d_.keys_.current_);
   require_disjoint(behind_, "behind its key", current, "and has its turn");
   require_disjoint(behind_, "behind its key", g_.settled(), "and settled");
   require_disjoint(current, "first of its key", g_.settled(), "and settled");
-  require_subset(d_.promoted_, "promoted", {&current}, "and not first of its key");
-  for (const auto& [who, some] : d_.kept_)
+  require_subset(d_.keys_.promoted_, "promoted", {&current}, "and not first of its key");
+  for (const auto& [who, some] : d_.keys_.kept_)
     require_subset(some, "kept for a consumer", {&current}, "and not first of its key");
-  for (const auto* const queued : {&std::as_const(behind_), &d_.promoted_})
+  for (const auto* const queued : {&std::as_const(behind_), &d_.keys_.promoted_})
     require_subset(offset_set::intersection(*queued, tracked_), "in its key's queue",
-                   {&d_.expired_, &d_.settling_}, "and in another state too");
+                   {&d_.burials_.waiting_, &d_.settling_}, "and in another state too");
 }
 
 /// The cursor finds exactly the messages that have no state: none is lost, and none comes twice.
-void dispatch::checker::check_cursor() {
+void dispatch_checker::check_cursor() {
   const auto found = {&g_.settled(), &d_.undecided(), &std::as_const(tracked_),
-                      &std::as_const(behind_), &d_.promoted_};
+                      &std::as_const(behind_), &d_.keys_.promoted_};
   require_inside({message_offset{}, std::min(d_.cursor_, next_)}, "below the cursor", found,
                  "and has no state");
   offset_set passed; // by the cursor, when it comes there
@@ -248,7 +252,7 @@ void dispatch::checker::check_cursor() {
   require_subset(passed, "not the cursor's", found, "and has no state");
   for (const auto& range : tracked_.inside({d_.cursor_, next_}))
     if (d_.ordered_)
-      require_inside(range, "ahead of the cursor", {&passed, &d_.expired_, &d_.settling_},
+      require_inside(range, "ahead of the cursor", {&passed, &d_.burials_.waiting_, &d_.settling_},
                      "and has a state");
     else
       require_inside(range, "ahead of the cursor", {&passed, &d_.rejected_, &d_.in_transaction_},
@@ -256,7 +260,7 @@ void dispatch::checker::check_cursor() {
 }
 
 std::optional<std::string> dispatch::check_invariants(const group& g, message_offset next) const {
-  return checker{*this, g, next}.run();
+  return dispatch_checker{*this, g, next}.run();
 }
 
 std::optional<std::string> deliveries::check_invariants() const {

@@ -18,13 +18,11 @@ namespace waybill {
 void dispatch::begin_in_order(const group& g, const moment& now) {
   ordered_ = true;
   cursor_ = g.floor();
-  for (auto* const waiting : {&returned_, &come_, &to_start_, &suspects_})
-    *waiting = {};
-  delayed_ = {};
-  for (const auto& [offset, times] : *timed_) {
-    if (!g.attempts().contains(offset) && !settling_.contains(offset) && !expired_.contains(offset))
+  for (const auto& range : burials_.waiting().outside({{}, message_offset{UINT64_MAX}}))
+    move(range, message_state::any_waiting, {});
+  for (const auto& [offset, times] : *timed_)
+    if (!g.attempts().contains(offset))
       place(g, offset, now);
-  }
 }
 
 /// Follows the policy, and finds a place for those whose turn has come. A group becomes ordered
@@ -32,62 +30,32 @@ void dispatch::begin_in_order(const group& g, const moment& now) {
 void dispatch::keep_order(const group& g, const moment& now) {
   if (is_switching(g) && ordered_) {
     ordered_ = false;
+    while (!keys_.kept().empty())
+      leave_keys(keys_.kept().begin()->first);
     auto waiting = keys_.clear();
     for (auto at = g.attempts().lower_bound(cursor_); at != g.attempts().end(); ++at)
-      waiting.push_back(at->first); // where the cursor has not come yet
-    for (auto& [who, some] : kept_)
-      returned_.unite(some);
-    kept_.clear();
+      waiting.add(just(at->first)); // where the cursor has not come yet
     for (const auto& range : undecided().ranges())
-      come_.remove(range);
-    for (const auto& range : std::exchange(promoted_, {}).ranges()) {
+      move(range, message_state::due, {});
+    for (const auto& range : waiting.ranges())
       for (auto offset = range.first; offset < range.end; offset = after(offset))
-        waiting.push_back(offset);
-    }
-    for (const auto offset : waiting) {
-      if (!settling_.contains(offset) && !expired_.contains(offset))
         place(g, offset, now);
-    }
   } else if (is_switching(g)) {
-    while (!reserved_.empty()) {
-      const auto offset = reserved_.begin()->first;
-      forget_waiting(offset);
-      returned_.add(just(offset));
-    }
+    while (!reserved_.empty())
+      move(just(reserved_.begin()->first), message_state::reserved, {message_state::returned});
     if (out_count() == 0)
       begin_in_order(g, now);
   }
-  while (!promoted_.empty()) {
-    const auto offset = promoted_.first();
-    promoted_.remove(just(offset));
-    if (!settling_.contains(offset) && !expired_.contains(offset))
-      place(g, offset, now);
-  }
+  if (ordered_)
+    while (const auto offset = keys_.take_promoted())
+      place(g, *offset, now);
 }
 
 // ---- places -------------------------------------------------------------------------------------
 
-void dispatch::settle_keys(offset_range range) {
-  for (const auto offset : keys_.settle(range))
-    promoted_.add(just(offset));
-  promoted_.remove(range);
-  for (auto& [who, some] : kept_)
-    some.remove(range);
-}
-
-/// What has its turn, and waits for a place or for its key's consumer. @returns whether it did
-bool dispatch::forget_in_order(message_offset offset) {
-  if (!ordered_)
-    return false;
-  if (promoted_.remove(just(offset)) > 0)
-    return true;
-  return std::ranges::any_of(kept_,
-                             [&](auto& each) { return each.second.remove(just(offset)) > 0; });
-}
-
 /// Whether it has its place by its key: behind another, or where the cursor will come.
 bool dispatch::is_placed_by_key(const group& g, message_offset offset) const {
-  if (!ordered_ || settling_.contains(offset) || expired_.contains(offset))
+  if (!ordered_ || is_leaving(offset))
     return false;
   if (const auto turn = keys_.turn_of(offset))
     return *turn == key_order::turn::behind;
@@ -96,43 +64,26 @@ bool dispatch::is_placed_by_key(const group& g, message_offset offset) const {
 }
 
 void dispatch::leave_keys(consumer_id who) {
-  keys_.release(who);
-  if (const auto kept = kept_.extract(who))
-    returned_.unite(kept.mapped());
+  for (const auto& range : keys_.release(who).ranges())
+    move(range, message_state::none, {message_state::returned});
 }
 
 // ---- attempts that begin ------------------------------------------------------------------------
 
 /// As far as their keys' consumers have room.
 void dispatch::start_in_order(const group& g, gathering& out) {
-  for (const auto& range : to_start_.ranges()) {
+  for (const auto& range : retries_.ranges()) {
     for (auto offset = range.first; offset < range.end; offset = after(offset)) {
       if (open_.empty())
         return;
-      const bool has_key = keys_.turn_of(offset).has_value();
-      const auto holder = has_key ? keys_.holder(offset) : std::nullopt;
+      const auto holder = keys_.holder(offset);
       if (holder && !open_.contains(*holder))
         continue;
       const auto who = holder.value_or(next_open());
-      to_start_.remove(just(offset));
-      begin_attempt(g, out, offset, who);
-      if (has_key)
-        keys_.hold(offset, who);
+      begin_attempt(g, out, offset, message_state::retry, who);
+      keys_.hold(offset, who);
     }
   }
-}
-
-/// The first that this consumer may have; none: there is none.
-std::optional<message_offset> dispatch::suspect_for(consumer_id who) const {
-  if (!ordered_)
-    return suspects_.first();
-  for (const auto& range : suspects_.ranges()) {
-    for (auto offset = range.first; offset < range.end; offset = after(offset)) {
-      if (!keys_.turn_of(offset) || keys_.holder(offset).value_or(who) == who)
-        return offset;
-    }
-  }
-  return std::nullopt;
 }
 
 // ---- what goes out ------------------------------------------------------------------------------
@@ -158,9 +109,8 @@ std::optional<message_offset> dispatch::next_in_order(const group& g, message_of
   if (!returned_.empty() && (!next || returned_.first() < *next))
     next = returned_.first();
   // Not before the cursor was there: earlier ones of its key come first.
-  if (!come_.empty() && come_.first() < std::min(enters, cursor_) &&
-      (!next || come_.first() < *next))
-    next = come_.first();
+  if (!due_.empty() && due_.first() < std::min(enters, cursor_) && (!next || due_.first() < *next))
+    next = due_.first();
   return next;
 }
 
@@ -168,9 +118,9 @@ std::optional<message_offset> dispatch::next_in_order(const group& g, message_of
 bool dispatch::take_turn(const group& g, message_offset offset, key_number key, const moment& now) {
   const auto one = just(offset);
   const bool has_key = key != key_number{};
-  if (returned_.remove(one) > 0)
+  if (move(one, message_state::returned, {}) > 0)
     return true;
-  const bool comes_late = come_.remove(one) > 0;
+  const bool comes_late = move(one, message_state::due, {}) > 0;
   if (!comes_late)
     cursor_ = after(offset);
   if (has_key && !keys_.turn_of(offset) && keys_.enter(offset, key) == key_order::turn::behind)
@@ -179,7 +129,7 @@ bool dispatch::take_turn(const group& g, message_offset offset, key_number key, 
     return false;
   if (comes_late)
     return true;
-  if (settling_.contains(one.first) || expired_.contains(one.first))
+  if (is_leaving(offset))
     return false;
   if (g.attempts().contains(offset)) {
     place(g, offset, now);
@@ -222,18 +172,14 @@ dispatch::takes dispatch::choose_taker(message_offset offset, key_number key, st
 void dispatch::deliver_in_order(const group& g, message_offset next, const moment& now,
                                 const message_lookup& look, std::size_t room, run& making,
                                 std::set<message_offset>& wanted) {
-  for (auto& [who, some] : kept_) {
-    const auto& c = consumers_.at(who);
-    for (auto free = c.room(); free > 0 && !some.empty() && open_.contains(who); --free) {
-      const auto offset = some.first();
-      some.remove(just(offset));
-      returned_.add(just(offset));
-    }
-  }
+  for (const auto& [who, some] : keys_.kept())
+    for (auto free = consumers_.at(who).room(); free > 0 && !some.empty() && open_.contains(who);
+         --free)
+      move(just(keys_.take_kept(who)), message_state::none, {message_state::returned});
   const auto limit = fresh_limit(g, next);
   while (room > 0 && !open_.empty() && gate_ == gate_state::open) {
     const auto offset = next_in_order(g, limit);
-    if (!offset || stops_for_filter(g, *offset))
+    if (!offset || filter_.stops_delivery(g, *offset))
       return;
     const auto facts = look(*offset, wants_key::yes);
     if (!facts) {
@@ -249,10 +195,10 @@ void dispatch::deliver_in_order(const group& g, message_offset next, const momen
       --room;
       break;
     case takes::holder_later:
-      kept_[*keys_.holder(*offset)].add(just(*offset));
+      move(just(*offset), message_state::none, {message_state::kept, *keys_.holder(*offset)});
       break;
     case takes::nobody:
-      returned_.add(just(*offset));
+      move(just(*offset), message_state::none, {message_state::returned});
       return;
     }
   }

@@ -21,15 +21,15 @@ constexpr milliseconds ranking_timeout{2'000};
 
 /// One call of `rank`.
 struct dispatch::ranking {
+  dispatch& of;
   const priority_lookup& look;
   std::set<message_offset>& wanted;
-  std::uint32_t highest = 0;
   std::size_t left = 0;   ///< messages that this call may still look up
   std::uint64_t room = 0; ///< in `ranked_`
   bool is_behind = false;
 
-  /// Adds the messages to `into`, as far as it can. @returns those that it has added
-  offset_range sort(offset_range range, priority_levels& into) {
+  /// Moves the messages to their levels, as far as it can. @returns what it has moved
+  offset_range sort(offset_range range, message_state from, message_state to) {
     offset_range done{range.first, range.first};
     for (; done.end < range.end; done.end = after(done.end), --left) {
       const auto priority = left > 0 ? look(done.end) : std::nullopt;
@@ -39,15 +39,15 @@ struct dispatch::ranking {
         is_behind = true;
         break;
       }
-      into.at(std::min(*priority, highest)).add(just(done.end));
+      of.move(just(done.end), from, {.state = to, .priority = std::min(*priority, of.priorities_)});
     }
     return done;
   }
 
   /// Likewise, within `room`.
-  offset_range sort_within_room(offset_range range, priority_levels& into) {
+  offset_range sort_within_room(offset_range range, message_state from) {
     range.end.value = range.first.value + std::min(range.end.value - range.first.value, room);
-    const auto done = sort(range, into);
+    const auto done = sort(range, from, message_state::ranked);
     room -= done.end.value - done.first.value;
     return done;
   }
@@ -56,8 +56,12 @@ struct dispatch::ranking {
 };
 
 void dispatch::restart_ranking(const group& g) {
-  ranked_.copy_to(come_);
-  ranked_retries_.copy_to(to_start_);
+  for (std::size_t level = 0; level < ranked_.levels().size(); ++level) {
+    for (const auto& range : ranked_.levels()[level].ranges())
+      move(range, message_state::ranked, {message_state::due});
+    for (const auto& range : ranked_retries_.levels()[level].ranges())
+      move(range, message_state::ranked_retry, {message_state::retry});
+  }
   priorities_ = g.policy().priorities;
   ranked_ = ranked_retries_ = priorities_ > 0 ? priority_levels{priorities_} : priority_levels{};
   is_ranking_behind_ = false;
@@ -76,16 +80,17 @@ bool dispatch::rank(const group& g, message_offset next, const moment& now,
     return false;
   keep_order(g, now); // the group may have been ordered until now
   const auto room = limits_.ranked_max - std::min(limits_.ranked_max, ranked_.count());
-  ranking with{look, wanted, priorities_, most, room};
-  while (!to_start_.empty() && !with.is_behind) {
-    const auto first = to_start_.first();
-    to_start_.remove(with.sort({first, to_start_.first_outside(first)}, ranked_retries_));
+  ranking with{*this, look, wanted, most, room};
+  while (!retries_.empty() && !with.is_behind) {
+    const auto first = retries_.first();
+    with.sort({first, retries_.first_outside(first)}, message_state::retry,
+              message_state::ranked_retry);
   }
   // One whose attempt is recorded stays: it must go out also while the group is held back.
   for (auto at = returned_.first_inside({}); at && with.goes_on();
        at = returned_.first_inside(after(*at)))
     if (!g.attempts().contains(*at))
-      returned_.remove(with.sort_within_room(just(*at), ranked_));
+      with.sort_within_room(just(*at), message_state::returned);
   rank_first_deliveries(g, next, with);
   if (with.is_behind) {
     fall_behind(now);
@@ -99,19 +104,20 @@ bool dispatch::rank(const group& g, message_offset next, const moment& now,
 /// Only what the cursor has passed is ranked: the filter never stops before such a message.
 void dispatch::rank_first_deliveries(const group& g, message_offset next, ranking& with) {
   const auto limit = fresh_limit(g, next);
-  list_arrivals(g, next);
+  filter_.list_arrivals(g, next);
   while (with.goes_on()) {
     auto fresh = next_fresh(g, limit);
-    if (!come_.empty() && come_.first() < cursor_) {
-      const offset_range due{come_.first(), std::min(come_.first_outside(come_.first()), cursor_)};
-      come_.remove(with.sort_within_room(due, ranked_));
+    if (!due_.empty() && due_.first() < cursor_) {
+      const offset_range due{due_.first(), std::min(due_.first_outside(due_.first()), cursor_)};
+      with.sort_within_room(due, message_state::due);
     } else if (fresh.first >= fresh.end) {
       return;
-    } else if (stops_for_filter(g, fresh.first)) {
+    } else if (filter_.stops_delivery(g, fresh.first)) {
       with.is_behind = true;
     } else {
-      fresh.end = std::min(fresh.end, unexamined_.first_inside(fresh.first).value_or(fresh.end));
-      cursor_ = with.sort_within_room(fresh, ranked_).end;
+      fresh.end =
+          std::min(fresh.end, filter_.unexamined().first_inside(fresh.first).value_or(fresh.end));
+      cursor_ = with.sort_within_room(fresh, message_state::none).end;
     }
   }
 }
@@ -142,7 +148,7 @@ void dispatch::begin_retries(const group& g, gathering& out) {
   for (const auto who : open_)
     room += consumers_.at(who).room();
   if (priorities_ == 0)
-    return begin_retries_among(g, out, to_start_, returned_, room);
+    return begin_retries_among(g, out, retries_, returned_, room);
   room -= std::min(room, returned_.count());
   const offset_set none;
   for (auto priority = priorities_ + 1; priority-- > 0;)
@@ -151,7 +157,7 @@ void dispatch::begin_retries(const group& g, gathering& out) {
 }
 
 /// Lowers `room` by the retries that it begins, and by all of `ready`.
-void dispatch::begin_retries_among(const group& g, gathering& out, offset_set& retries,
+void dispatch::begin_retries_among(const group& g, gathering& out, const offset_set& retries,
                                    const offset_set& ready, std::uint64_t& room) {
   std::uint64_t earlier = 0;
   for (message_offset counted; !retries.empty() && !open_.empty(); --room) {
@@ -161,8 +167,9 @@ void dispatch::begin_retries_among(const group& g, gathering& out, offset_set& r
     if (room <= earlier || (is_single_ && !requeuing_.empty() && requeuing_.first() < offset) ||
         waits_for_pause(offset))
       break;
-    retries.remove(just(offset));
-    begin_attempt(g, out, offset, next_open());
+    begin_attempt(g, out, offset,
+                  priorities_ > 0 ? message_state::ranked_retry : message_state::retry,
+                  next_open());
   }
   room -= std::min(room, ready.count());
 }
@@ -170,7 +177,7 @@ void dispatch::begin_retries_among(const group& g, gathering& out, offset_set& r
 /// Whether a retry that comes before this ready message waits for the next proposal to begin it.
 bool dispatch::follows_a_retry(message_offset offset) const {
   if (priorities_ == 0)
-    return !to_start_.empty() && to_start_.first() < offset;
+    return !retries_.empty() && retries_.first() < offset;
   const auto retry = ranked_retries_.most_urgent();
   if (!retry || !returned_.empty())
     return false;

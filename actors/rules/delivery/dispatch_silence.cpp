@@ -14,7 +14,6 @@ void dispatch::falls_silent(consumer_id who, consumer& c, const moment& now) {
   if (!silent_.emplace(who, now.steady).second)
     return;
   unreserve(who);
-  c.reserved = 0;
   c.place_in_line = ++last_in_line_;
   leave_keys(who);
   refresh(who, c);

@@ -6,112 +6,66 @@
 #include <utility>
 
 namespace waybill {
-namespace {
-
-message_times find_times(const timed_messages& all, message_offset offset) {
-  const auto found = all.find(offset);
-  return found == all.end() ? message_times{} : found->second;
-}
-
-} // namespace
 
 // ---- time ---------------------------------------------------------------------------------------
 
 void dispatch::tick(const group& g, gathering& out, const moment& now, spread random) {
   end_leases(g, out, now, random);
-  // The wall clock may have been set back since these waits began.
-  while (const auto offset = expiring_.take_due(now.steady)) {
-    const auto times = find_times(*timed_, *offset);
-    if (times.expires != wall_time{} && arrivals_->until_expiry(*offset, times, now).count() > 0)
-      watch_expiry(*offset, times, now);
-    else
-      expire(g, *offset);
-  }
+  while (const auto offset = expiry_.take_due(now))
+    expire(g, *offset);
   while (const auto offset = delayed_.take_due(now.steady)) {
-    if (g.attempts().contains(*offset))
-      ready_to_start(g, *offset);
-    else if (const auto wait = arrivals_->until_due(*offset, find_times(*timed_, *offset), now);
-             wait.count() > 0)
-      delayed_.add(*offset, now.steady + wait);
-    else
-      ready_at_first(*offset);
+    const auto failed = g.attempts().find(*offset);
+    move(just(*offset), message_state::none,
+         failed != g.attempts().end() ? destination{retry_state(g, failed->second)}
+                                      : by_time(*offset, find_times(*timed_, *offset), now));
   }
   end_probations(now);
   if (ranking_deadline_ && *ranking_deadline_ <= now.steady)
     ranking_deadline_.reset();
-  if (inherited_leases_end_ && *inherited_leases_end_ <= now.steady)
-    inherited_leases_end_.reset();
+  overflow_.tick(now);
 }
 
 std::optional<milliseconds> dispatch::next_tick() const {
-  if (is_filter_due_)
+  if (filter_.is_due())
     return milliseconds{0};
   std::optional<milliseconds> next;
   if (!deadlines_.empty())
     next = std::get<0>(*deadlines_.begin());
-  for (const auto& other :
-       {delayed_.next(), expiring_.next(), next_probation_end(), expiry_due_, ranking_deadline_,
-        awaits_inherited_leases_ ? inherited_leases_end_ : std::nullopt})
+  for (const auto& other : {delayed_.next(), expiry_.next_message(), expiry_.next_run(),
+                            suspects_.next_tick(), ranking_deadline_, overflow_.next_tick()})
     if (other && (!next || *other < *next))
       next = other;
   return next;
 }
 
-/// For its first delivery. In an ordered group others of its key may wait behind it, and it must
-/// not wait for what holds the group back.
-void dispatch::ready_at_first(message_offset offset) {
-  (ordered_ && keys_.turn_of(offset) ? returned_ : come_).add(just(offset));
-}
-
 // ---- what expires -------------------------------------------------------------------------------
-
-void dispatch::watch_expiry(message_offset offset, const message_times& times, const moment& now) {
-  if (times.expires != wall_time{})
-    expiring_.add(offset, now.steady + arrivals_->until_expiry(offset, times, now));
-}
 
 /// What nobody has is buried now; what is out, when it comes back unacknowledged.
 void dispatch::expire(const group& g, message_offset offset) {
-  const auto one = just(offset);
-  overdue_.add(one);
-  if (undecided().contains(offset) || settling_.contains(offset))
+  if (undecided().contains(offset) || is_leaving(offset))
     return;
-  if (forget_waiting(offset) || is_placed_by_key(g, offset))
-    expired_.add(one);
+  if (move(just(offset), message_state::any_waiting, {}) > 0 || is_placed_by_key(g, offset))
+    move(just(offset), message_state::none, {message_state::to_bury});
 }
 
 /// A few each time: acknowledgements of others go between.
 void dispatch::bury_waiting(const group& g, gathering& out, const moment& now) {
+  const auto& to_bury = burials_.waiting();
   for (std::size_t buried = 0;
-       buried < bury_most && !expired_.empty() && !needs_verdict(expired_.first()); ++buried)
+       buried < bury_most && !to_bury.empty() && !filter_.needs_verdict(to_bury.first()); ++buried)
     bury_first(g, out, now, size_unknown);
 }
 
 void dispatch::bury_first(const group& g, gathering& out, const moment& now, std::uint64_t bytes) {
-  const auto offset = expired_.first();
-  expired_.remove(just(offset));
-  const auto found = g.attempts().find(offset);
-  auto state = found == g.attempts().end() ? attempts_state{} : found->second;
-  if (const auto invalid = invalid_.find(offset); invalid != invalid_.end()) {
-    state.why = failed_because::filter;
-    state.reason = invalid->second;
-  } else if (overflowed_.remove(just(offset)) > 0) {
-    state.why = failed_because::overflow;
-  } else if (!given_up_.contains(offset)) {
-    state.why = failed_because::expired;
-  }
-  give_up(g, out, offset, state, now, bytes);
+  const auto offset = burials_.waiting().first();
+  give_up(g, out, offset, burials_.record_of(g, offset), now, bytes);
 }
 
 void dispatch::postpone_burials(const group& g, group_changes& proposed) {
   for (auto& letter : std::exchange(proposed.dead, {})) {
-    const auto one = just(letter.offset);
     if (!settling_.contains(letter.offset))
       continue; // something else has settled it meanwhile
-    if (letter.why != failed_because::expired)
-      given_up_.add(one);
-    if (letter.why == failed_because::overflow)
-      overflowed_.add(one);
+    burials_.note_postponed(letter);
     const auto known = g.attempts().find(letter.offset);
     if (letter.attempts > (known == g.attempts().end() ? 0 : known->second.failed)) {
       proposed.failed.push_back({.offset = letter.offset,
@@ -123,8 +77,7 @@ void dispatch::postpone_burials(const group& g, group_changes& proposed) {
                                  .not_before = letter.died});
       continue; // `failed` places it once that is committed
     }
-    settling_.remove(one);
-    expired_.add(one);
+    move(just(letter.offset), message_state::settling, {message_state::to_bury});
   }
 }
 
@@ -133,7 +86,7 @@ void dispatch::postpone_burials(const group& g, group_changes& proposed) {
 void dispatch::arrived(const group& g, message_offset offset, const moment& now) {
   if (!begun_ || g.settled().contains(offset))
     return;
-  watch_expiry(offset, timed_->at(offset), now);
+  expiry_.watch(offset, timed_->at(offset), now);
   place(g, offset, now);
 }
 
@@ -141,16 +94,17 @@ void dispatch::reopened(const group& g, offset_range range, const moment& now) {
   if (!begun_)
     return; // a leader that begins finds them
   seen_.add(range);
-  expiry_cursor_ = std::min(expiry_cursor_, range.first);
-  list_unexamined(range);
-  come_.add({range.first, std::min(range.end, std::max(range.first, cursor_))});
+  expiry_.rewind(range.first);
+  filter_.list(range);
+  move({range.first, std::clamp(cursor_, range.first, range.end)}, message_state::none,
+       {message_state::due});
   if (!ordered_) // else they take their turn, to hold up their keys
     for (const auto& waiting : undecided().inside(range))
-      come_.remove(waiting);
+      move(waiting, message_state::due, {});
   for (auto at = timed_->lower_bound(range.first); at != timed_->end() && at->first < range.end;
        ++at) {
-    come_.remove(just(at->first));
-    watch_expiry(at->first, at->second, now);
+    move(just(at->first), message_state::due, {});
+    expiry_.watch(at->first, at->second, now);
     place(g, at->first, now);
   }
 }

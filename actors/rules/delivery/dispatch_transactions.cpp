@@ -9,19 +9,19 @@ void dispatch::committed(const group& g, offset_range range, const moment& now) 
   if (!begun_)
     return;
   for (const auto& open : g.settled().outside(range)) {
-    list_unexamined(open);
+    filter_.list(open);
     offset_set plain;
     plain.add(open);
     for (auto at = timed_->lower_bound(open.first); at != timed_->end() && at->first < open.end;
          ++at) {
       plain.remove(just(at->first));
-      if (!promoted_.contains(at->first))
+      if (!keys_.is_promoted(at->first))
         place(g, at->first, now);
     }
-    for (const auto& overdue : overdue_.inside(open))
+    for (const auto& overdue : expiry_.overdue().inside(open))
       for (const auto& expired : plain.inside(overdue)) {
         plain.remove(expired);
-        withdraw(g, expired);
+        reject(expired, message_state::to_bury);
       }
     for (const auto& passed : plain.inside({open.first, cursor_}))
       place_passed(g, passed, now);
@@ -31,11 +31,11 @@ void dispatch::committed(const group& g, offset_range range, const moment& now) 
 /// @param range the cursor has passed it while it was undecided
 void dispatch::place_passed(const group& g, offset_range range, const moment& now) {
   if (!ordered_) {
-    come_.add(range);
+    move(range, message_state::none, {message_state::due});
     return;
   }
   for (auto offset = range.first; offset < range.end; offset = after(offset))
-    if (!come_.contains(offset) && !promoted_.contains(offset))
+    if (!due_.contains(offset) && !keys_.is_promoted(offset))
       place(g, offset, now);
 }
 

@@ -89,13 +89,14 @@ bool dispatch::retries_in_order(const group_policy& policy) {
 bool dispatch::waits_for_pause(message_offset offset) const {
   return retries_in_order_ &&
          ((!paused_.empty() && paused_.first() < offset) ||
-          (!suspects_.empty() && suspects_.first() < offset && solitary_.empty()));
+          (!suspects_.waiting().empty() && suspects_.waiting().first() < offset &&
+           suspects_.solitary().empty()));
 }
 
 bool dispatch::suspect_would_overtake(message_offset offset) const {
   if (!retries_in_order_)
     return false;
-  for (const auto* const others : {&requeuing_, &paused_, &to_start_, &returned_})
+  for (const auto* const others : {&requeuing_, &paused_, &retries_, &returned_})
     if (!others->empty() && others->first() < offset)
       return true;
   return false;

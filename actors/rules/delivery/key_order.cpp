@@ -26,12 +26,12 @@ std::optional<key_order::turn> key_order::turn_of(message_offset offset) const {
   return behind_.contains(offset) ? std::optional{turn::behind} : std::nullopt;
 }
 
-std::vector<message_offset> key_order::settle(offset_range range) {
+void key_order::settle(offset_range range) {
+  promoted_.remove(range);
   for (auto at = behind_.lower_bound(range.first); at != behind_.end() && at->first < range.end;) {
     keys_.at(at->second).behind.remove(just(at->first));
     at = behind_.erase(at);
   }
-  std::vector<message_offset> next;
   for (auto at = current_.lower_bound(range.first);
        at != current_.end() && at->first < range.end;) {
     const auto key = keys_.find(at->second);
@@ -48,32 +48,66 @@ std::vector<message_offset> key_order::settle(offset_range range) {
     state.behind.remove(just(*state.current));
     behind_.erase(*state.current);
     current_.emplace(*state.current, key->first);
-    next.push_back(*state.current);
+    promoted_.add(just(*state.current));
   }
-  return next;
 }
 
-std::vector<message_offset> key_order::clear() {
-  std::vector<message_offset> behind;
+std::optional<message_offset> key_order::take_promoted() {
+  const auto first = promoted_.first_inside({});
+  if (first)
+    promoted_.remove(just(*first));
+  return first;
+}
+
+offset_set key_order::clear() {
+  auto waiting = std::move(promoted_);
   for (const auto& [offset, key] : behind_)
-    behind.push_back(offset);
+    waiting.add(just(offset));
   *this = key_order{idle_keys_max_};
-  return behind;
+  return waiting;
+}
+
+message_offset key_order::take_kept(consumer_id who) {
+  auto& some = kept_.at(who);
+  const auto first = some.first();
+  some.remove(just(first));
+  return first;
+}
+
+std::uint64_t key_order::remove(offset_range range) {
+  auto removed = promoted_.remove(range);
+  for (auto& [who, some] : kept_)
+    removed += some.remove(range);
+  return removed;
 }
 
 // ---- The holders of keys ------------------------------------------------------------------------
 
 key_number key_order::key_of(message_offset offset) const {
-  const auto found = current_.find(offset);
-  return found != current_.end() ? found->second : behind_.at(offset);
+  for (const auto* const messages : {&current_, &behind_})
+    if (const auto found = messages->find(offset); found != messages->end())
+      return found->second;
+  return {};
 }
 
 std::optional<consumer_id> key_order::holder(message_offset offset) const {
-  return keys_.at(key_of(offset)).holder;
+  const auto key = key_of(offset);
+  return key == key_number{} ? std::nullopt : keys_.at(key).holder;
+}
+
+std::optional<message_offset> key_order::first_for(consumer_id who,
+                                                   const offset_set& messages) const {
+  auto offset = messages.first_inside({});
+  while (offset && holder(*offset).value_or(who) != who)
+    offset = messages.first_inside(after(*offset));
+  return offset;
 }
 
 void key_order::hold(message_offset offset, consumer_id who) {
-  auto& state = keys_.at(key_of(offset));
+  const auto key = key_of(offset);
+  if (key == key_number{})
+    return;
+  auto& state = keys_.at(key);
   if (state.holder == who)
     return;
   let_go(state);
@@ -91,13 +125,13 @@ void key_order::let_go(key_state& of) {
   of.holder.reset();
 }
 
-void key_order::release(consumer_id who) {
-  if (!held_.contains(who))
-    return;
-  for (auto& [key, state] : keys_) {
-    if (state.holder == who)
-      let_go(state);
-  }
+offset_set key_order::release(consumer_id who) {
+  if (held_.contains(who))
+    for (auto& [key, state] : keys_)
+      if (state.holder == who)
+        let_go(state);
+  auto kept = kept_.extract(who);
+  return kept ? std::move(kept.mapped()) : offset_set{};
 }
 
 void key_order::release(offset_range range) {

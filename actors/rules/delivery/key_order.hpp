@@ -28,24 +28,32 @@ public:
   /// @pre the message is not in here yet, and has a key
   turn enter(message_offset offset, key_number key);
   [[nodiscard]] std::optional<turn> turn_of(message_offset offset) const;
-  /// Removes settled messages. @returns the messages that have become current
-  std::vector<message_offset> settle(offset_range range);
+  /// Removes settled messages, and promotes the next of their keys.
+  void settle(offset_range range);
+  /// A message that has become current since, and has no state yet.
+  [[nodiscard]] std::optional<message_offset> take_promoted();
+  [[nodiscard]] bool is_promoted(message_offset offset) const { return promoted_.contains(offset); }
   [[nodiscard]] std::size_t behind_count() const noexcept { return behind_.size(); }
-  [[nodiscard]] const std::map<message_offset, key_number>& current() const noexcept {
-    return current_;
-  }
-  [[nodiscard]] const std::map<message_offset, key_number>& behind() const noexcept {
-    return behind_;
-  }
-  /// Forgets everything. @returns the messages that were behind, ascending
-  std::vector<message_offset> clear();
+  /// Forgets everything. @returns the messages that were behind or promoted
+  offset_set clear();
 
-  /// The consumer that holds this message's key; none: no consumer yet. @pre the message is in here
+  /// These are ready, but their key's consumer has no room.
+  void keep(offset_range range, consumer_id who) { kept_[who].add(range); }
+  [[nodiscard]] const std::map<consumer_id, offset_set>& kept() const noexcept { return kept_; }
+  /// The oldest that is kept for the consumer. @pre there is one
+  [[nodiscard]] message_offset take_kept(consumer_id who);
+  /// These are neither kept nor promoted any more. @returns how many were
+  std::uint64_t remove(offset_range range);
+
+  /// The consumer that holds this message's key; none: no consumer yet, or it is not in here.
   [[nodiscard]] std::optional<consumer_id> holder(message_offset offset) const;
-  /// Gives the message's key to the consumer, for as long as the consumer stays.
+  /// The first of these messages whose key no other consumer holds.
+  [[nodiscard]] std::optional<message_offset> first_for(consumer_id who,
+                                                        const offset_set& messages) const;
+  /// Gives the message's key, if it is in here, to the consumer for as long as that stays.
   void hold(message_offset offset, consumer_id who);
-  /// The consumer has left: other consumers may have its keys.
-  void release(consumer_id who);
+  /// The consumer has left: others may have its keys. @returns what was kept for it
+  [[nodiscard]] offset_set release(consumer_id who);
   /// Frees the keys of the current messages in the range, which their consumer gives back.
   void release(offset_range range);
   /// Whether `who` was the last to give this message's key back. @pre the message is in here
@@ -54,6 +62,7 @@ public:
   [[nodiscard]] std::uint64_t held_by(consumer_id who) const;
 
 private:
+  friend class dispatch_checker;
   struct key_state {
     std::optional<message_offset> current;
     offset_set behind;
@@ -62,6 +71,7 @@ private:
     std::uint64_t idle_since = 0;             ///< its place in `idle_`; 0: the key has a message
   };
   using keys = std::map<key_number, key_state>;
+  /// 0: the message is not in here.
   [[nodiscard]] key_number key_of(message_offset offset) const;
   void let_go(key_state& of);
   void rest(keys::iterator key);
@@ -70,6 +80,8 @@ private:
   std::uint64_t idle_keys_max_;
   keys keys_;
   std::map<message_offset, key_number> current_, behind_;
+  offset_set promoted_;
+  std::map<consumer_id, offset_set> kept_;
   std::map<consumer_id, std::uint64_t> held_; ///< how many keys
   std::map<std::uint64_t, key_number> idle_;  ///< the longest idle first
   std::uint64_t rests_ = 0;

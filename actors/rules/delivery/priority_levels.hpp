@@ -18,8 +18,9 @@ public:
   /// @returns how many offsets were there before
   std::uint64_t remove(offset_range range) {
     std::uint64_t removed = 0;
-    for (auto& each : levels_)
-      removed += each.empty() ? 0 : each.remove(range);
+    for (auto each = levels_.rbegin();
+         each != levels_.rend() && removed < range.end.value - range.first.value; ++each)
+      removed += each->empty() ? 0 : each->remove(range);
     return removed;
   }
 
@@ -55,10 +56,6 @@ public:
       if (!each.empty() && (!found || each.first() < *found))
         found = each.first();
     return found;
-  }
-  void copy_to(offset_set& all) const {
-    for (const auto& each : levels_)
-      all.unite(each);
   }
 
 private:

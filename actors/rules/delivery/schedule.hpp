@@ -28,9 +28,12 @@ public:
     take(found);
     return true;
   }
-  void remove(offset_range range) {
+  /// @returns how many offsets had a time
+  std::uint64_t remove(offset_range range) {
+    const auto before = size();
     for (auto at = times_.lower_bound(range.first); at != times_.end() && at->first < range.end;)
       take(at++);
+    return before - size();
   }
   [[nodiscard]] bool contains(message_offset offset) const { return times_.contains(offset); }
   [[nodiscard]] std::size_t size() const noexcept { return times_.size(); }

@@ -227,7 +227,8 @@ TEST_CASE("idle keys are forgotten, the longest idle first", "[delivery][order]"
   for (const auto& [offset, key] : {std::pair{at(0), first}, std::pair{at(1), second}}) {
     CHECK(keys.enter(offset, key) == key_order::turn::current);
     keys.hold(offset, ann);
-    CHECK(keys.settle({offset, at(offset.value + 1)}).empty());
+    keys.settle(just(offset));
+    CHECK_FALSE(keys.take_promoted());
   }
   CHECK(keys.held_by(ann) == 1);
   CHECK(keys.enter(at(2), second) == key_order::turn::current);
