@@ -55,11 +55,12 @@ option_spec* add_flag_argument(command_spec& app, const argument& row) {
   if (const auto* member = std::get_if<bool*>(&row.target))
     return app.add_flag(row.option, **member, row.description);
   if (row.parser)
-    return app.add_flag_callback(
-        row.option, [parser = row.parser] { parser("true"); }, row.description);
+    return app.add_flag_function(
+        row.option, [parser = row.parser](bool is_on) { parser(is_on ? "true" : "false"); },
+        row.description);
   auto* member = std::get<std::optional<bool>*>(row.target);
-  return app.add_flag_callback(
-      row.option, [member] { *member = true; }, row.description);
+  return app.add_flag_function(
+      row.option, [member](bool is_on) { *member = is_on; }, row.description);
 }
 
 } // namespace
@@ -179,6 +180,13 @@ void add_arguments(command_spec& app, const argument_list& table) {
   for (const auto& row : table)
     if (!row.option.empty())
       add_argument(app, row);
+}
+
+void add_negation(command_spec& app, std::string_view setting, std::function<void()> turn_off) {
+  std::string name{setting};
+  std::ranges::replace(name, '_', '-');
+  app.add_flag_callback("--no-" + name, std::move(turn_off), "Turn --" + name + " off")
+      ->excludes("--" + name);
 }
 
 option_spec* add_duration(command_spec& app, const std::string& names,

@@ -63,6 +63,8 @@ void answer(const context& c, const json& object, const std::string& text);
 option_spec* add_argument(command_spec& app, admin::argument row);
 /// The same for every row that has an option.
 void add_arguments(command_spec& app, const admin::argument_list& table);
+/// `--no-NAME`, for a setting whose flag has been added.
+void add_negation(command_spec& app, std::string_view setting, std::function<void()> turn_off);
 /// An option whose value is a span of time; a wrong one is wrong usage. A bare number is seconds,
 /// in every command.
 option_spec* add_duration(command_spec& app, const std::string& names,

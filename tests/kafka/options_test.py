@@ -52,6 +52,22 @@ def sets_options(cluster: Cluster) -> None:
     until("every node lists them", lambda: sum(map(has_options, listed_everywhere(cluster, "/v1/topics"))) == 3)
 
 
+def turns_flags_off(cluster: Cluster) -> None:
+    def definitions() -> str:
+        return cluster.call("definitions", "export")
+
+    for words, flag in (("topic", "set", "flags"), "fetch-ignores-times"), (("group", "set", "flags", "all"), "single-active"):
+        cluster.call("topic", "create", "flags", "--if-not-exists")
+        cluster.call(*words)
+        before = definitions()
+        for off in f"--no-{flag}", f"--{flag}=false":
+            cluster.call(*words, f"--{flag}")
+            until(f"--{flag} is on", lambda: definitions() != before)
+            cluster.call(*words, off)
+            until(f"{off} turns it off", lambda: definitions() == before)
+    cluster.call("topic", "delete", "flags", "--yes", "--permanent")
+
+
 def shows_a_kafka_group(cluster: Cluster) -> None:
     def counts() -> list[int]:
         """What each node tells over RPC and HTTP."""
@@ -135,6 +151,8 @@ def main() -> None:
         restores(cluster, node)
         hands_the_group_back(cluster)
         survives_an_empty_zookeeper(cluster)
+    with a_cluster(binaries, 1) as cluster:
+        turns_flags_off(cluster)
 
 
 if __name__ == "__main__":

@@ -145,6 +145,13 @@ option_spec* command_spec::add_flag_callback(const std::string& names,
   return &options_.emplace_back(*app_->add_flag_callback(names, std::move(function), description));
 }
 
+option_spec* command_spec::add_flag_function(const std::string& names,
+                                             const std::function<void(bool)>& take,
+                                             const std::string& description) {
+  return &options_.emplace_back(*app_->add_flag_function(
+      names, [take](std::int64_t count) { take(count > 0); }, description));
+}
+
 option_spec* command_spec::add_flag_with_value(const std::string& names, const value_function& take,
                                                const std::string& description) {
   const CLI::callback_t take_last = [take](const CLI::results_t& given) {

@@ -97,6 +97,9 @@ public:
   option_spec* add_flag(const std::string& names, bool& value, const std::string& description);
   option_spec* add_flag_callback(const std::string& names, std::function<void()> function,
                                  const std::string& description);
+  /// `--name=false` gives `false`; `add_flag_callback` ignores that.
+  option_spec* add_flag_function(const std::string& names, const std::function<void(bool)>& take,
+                                 const std::string& description);
   /// `--name=VALUE`, or `--name`, which gives `true`. The next word is never taken for the value.
   option_spec* add_flag_with_value(const std::string& names, const value_function& take,
                                    const std::string& description);

@@ -77,18 +77,12 @@ std::string unusual_text(const policy_change& p) {
   return text;
 }
 
-/// `--no-NAME`, for each flag that `further` carries.
+/// `--no-NAME`, for each flag but `--ordered`, which has `--unordered`.
 void add_negated_flags(command_spec& command, const std::shared_ptr<group_settings>& s) {
   for_each_group_setting([&]<class Setting>(const Setting& setting) {
-    if constexpr (!Setting::template is_member_of<policy_change> &&
-                  std::is_same_v<typename Setting::value, bool>) {
-      std::string name{setting.row.name};
-      std::ranges::replace(name, '_', '-');
-      command
-          .add_flag_callback(
-              "--no-" + name, [s, &setting] { setting.set(s->policy, false); },
-              "Turn --" + name + " off")
-          ->excludes("--" + name);
+    if constexpr (std::is_same_v<typename Setting::value, bool>) {
+      if (setting.row.name != "ordered")
+        add_negation(command, setting.row.name, [s, &setting] { setting.set(s->policy, false); });
     }
   });
 }

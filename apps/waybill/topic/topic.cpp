@@ -310,18 +310,12 @@ void add_set_command(command_spec& topic, context& c, const std::shared_ptr<topi
       "set", "Change a topic's partitions, replicas, retention and Kafka settings");
   add_topic_argument(*change, c, s->name, "The topic")->required();
   add_arguments(*change, set_topic_arguments(*s));
-  change
-      ->add_flag_callback(
-          "--no-compact", [s] { s->settings[topic_keys::compact] = "false"; },
-          "Turn compaction off; the last values stay, as with --keep")
-      ->excludes("--compact");
-  change
-      ->add_flag_callback(
-          "--no-shared", [s] { s->settings[topic_keys::shared] = "false"; },
-          "Hide an AMQP queue from Kafka's clients again")
-      ->excludes("--shared");
-  change->footer(std::string{"Omitted settings stay unchanged.\n"} + on_retention +
-                 "Example: waybill topic set orders --replicas 3 --retain-age 30d");
+  for (const auto& row : topic_setting_rows())
+    if (row.type == setting_type::flag && !row.name.empty())
+      add_negation(*change, row.name, [s, &row] { s->settings[std::string{row.key}] = "false"; });
+  change->footer(std::string{"Omitted settings stay unchanged. After --no-compact, the last values "
+                             "stay, as with --keep.\n"} +
+                 on_retention + "Example: waybill topic set orders --replicas 3 --retain-age 30d");
   change->callback([s, &c] { c.run = [s, &c] { return set(c, *s); }; });
 }
 
