@@ -7,7 +7,7 @@ from pathlib import Path
 from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from real_kafka import real_kafka  # noqa: E402
+from support.real_kafka import real_kafka  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.kafka_brokers import kafka_node  # noqa: E402
 from support.updates import Table, read_table, write_updates  # noqa: E402

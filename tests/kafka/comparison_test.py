@@ -18,7 +18,7 @@ import comparison_admin  # noqa: E402
 import comparison_groups  # noqa: E402
 import comparison_records  # noqa: E402
 from comparison_client import Client, Observations  # noqa: E402
-from real_kafka import VERSION, real_kafka  # noqa: E402
+from support.real_kafka import VERSION, real_kafka  # noqa: E402
 
 from support.checks import must, say  # noqa: E402
 from support.kafka_brokers import audit_passes, kafka_node  # noqa: E402

@@ -22,7 +22,7 @@ from pathlib import Path
 from confluent_kafka.admin import AdminClient  # type: ignore[import]
 
 sys.dont_write_bytecode = True
-from real_kafka import ZOOKEEPER_JAR, cached_jars  # noqa: E402
+from support.real_kafka import ZOOKEEPER_JAR, cached_jars  # noqa: E402
 from support.checks import must, say, until  # noqa: E402
 from support.cluster import a_cluster  # noqa: E402
 from support.fetching import Pin, cached_npm, step  # noqa: E402

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from comparison_client import Client
 from failover_test import KAFKAJS
-from real_kafka import real_kafka
+from support.real_kafka import real_kafka
 from support.checks import TIMEOUT, must, say, until
 from support.cluster import work_folder
 from support.fetching import cached_npm, cached_packages

@@ -51,8 +51,9 @@ waybill_long_run(history_flow HOURS 2 PROGRAMS waybilld waybill
   COMMAND ${tests}/system/history_flow_test.py --bin ${apps} --default-settings --disk-mib 8192 --factor 5)
 waybill_long_run(chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 3)
-waybill_long_run(model HOURS 4 PROGRAMS waybilld waybill
-                 COMMAND ${tests}/model/run --bin ${apps} --seed ${seed} --minutes 40 --all-pairs)
+waybill_long_run(model HOURS 4 PROGRAMS ${WAYBILL_MODEL_PROGRAMS}
+  COMMAND ${tests}/model/run --bin ${apps} --seed ${seed} --minutes 40 --runs-min 300 --all-pairs
+          --kafka ${CMAKE_CURRENT_BINARY_DIR}/cache)
 waybill_long_run(kafka_chaos HOURS 3 PROGRAMS ${WAYBILL_CHAOS_PROGRAMS}
   COMMAND ${tests}/chaos/run --bin ${PROJECT_BINARY_DIR} --seed ${seed} --runs 5 --rate 100 --no-amqp
           --no-http)

@@ -1,23 +1,27 @@
 """The end of a run: every group is drained, and whatever is still owed then is lost."""
+import itertools
 import math
 import time
 
 from clients import Reading, Refused
-from oracle import ACKED, COMPACTED, CONFIRMED, DEAD, DELETED, QUEUE, Finding, Group, Topic
+from oracle import ACKED, COMPACTED, CONFIRMED, DEAD, DELETED, QUEUE, VISITOR, Finding, Group, Topic
 from steps.backing_up import restore
 from steps.consuming import protocol_for, read
 from steps.declaring import set_group
-from steps.publishing import LARGE, decide
+from steps.mistaking import undo_all
+from steps.publishing import LARGE, decide, publish
 from steps.transacting import LEDGER, await_outcomes, end_transaction
 from world import LEASE, MISSING, SILENCE_MAX, World
 
 TIMERS = 2.5  # seconds after which every short delay, time to live and retention has had its effect
 RESCUE = "rescued"
+LATER_NUMBER = 99_000  # above those of all steps
+LATER_KEYS = "defgh"  # they reach most partitions
 
 
-def settle_down(world: World) -> set[int]:
-    """@returns the messages that consumers had not settled by then"""
-    ended = time.monotonic()
+def settle_down(world: World, ended: float) -> set[int]:
+    """`ended`: the time of the last step. @returns the messages that consumers had not settled by then"""
+    undo_all(world)
     if world.is_wrecked:
         restore(world)
     if world.is_faulty:
@@ -57,18 +61,18 @@ def drain_group(world: World, topic: Topic, name: str) -> set[int]:
     return reading.numbers()
 
 
-def drain(world: World) -> set[int]:
-    """@returns the messages that came"""
-    received: set[int] = set()
+def drain(world: World) -> set[tuple[str, str, int]]:
+    """The newest group comes first, since what it settles must still reach the others. @returns what came"""
+    received: set[tuple[str, str, int]] = set()
     silent_since = time.monotonic()
     while True:
         seen = set()
         for topic in list(world.oracle.topics.values()):
-            for name in topic.groups:
+            for name in dict.fromkeys([*reversed(topic.groups), *sorted(topic.visitors)]):
                 seen |= {(topic.name, name, number) for number in drain_group(world, topic, name)
-                         if topic.kind != "stream" or name != QUEUE or number not in received}
+                         if topic.kind != "stream" or name != QUEUE or (topic.name, name, number) not in received}
         world.check_owner()
-        received |= {number for *_, number in seen}
+        received |= seen
         if seen:
             silent_since = time.monotonic()
             continue
@@ -82,7 +86,7 @@ def drain(world: World) -> set[int]:
         for where, debt in world.oracle.debts():
             if debt.is_open():
                 lost.setdefault(where, []).append(debt.message.number)
-        if not lost or world.rabbitmq and time.monotonic() > silent_since + 0.5:
+        if not lost or not world.is_waybill and time.monotonic() > silent_since + 0.5:
             return received
         world.check_processes()
         if time.monotonic() > silent_since + SILENCE_MAX:
@@ -149,15 +153,30 @@ def check_trash(world: World) -> None:
         raise Finding("not in the trash", f"these were discarded and cannot be restored: {discarded}")
 
 
-def finish(world: World, features: set[str]) -> set[int]:
-    """@returns the messages that the broker had kept until the end"""
-    held = settle_down(world)
-    if "trash" in features:
-        time.sleep(LEASE + 1)  # a purge spares what a vanished HTTP consumer holds, and no debt makes the drain wait for that
-    if not world.rabbitmq:
+def publish_later(world: World, to_queues: bool) -> None:
+    """Whatever has happened to a topic, it must still serve all its groups."""
+    world.counter = itertools.count(LATER_NUMBER + 500 * to_queues)
+    for topic in [each for each in world.oracle.topics.values() if bool(each.kind) == to_queues]:
+        for key in LATER_KEYS[:topic.partitions + 2 * (topic.partitions > 1)]:
+            publish(world, topic, "amqp" if to_queues else "kafka" if world.kafka else "http", key=key)
+    world.apply_settings()
+
+
+def finish(world: World, features: set[str], ended: float) -> tuple[set[int], set[tuple[str, str, int]]]:
+    """@returns the messages that consumers held until the end, and what the drain brought"""
+    held = settle_down(world, ended)
+    if "trash" in features:  # a purge spares what a vanished HTTP consumer holds, and no debt makes the drain wait for that
+        time.sleep(max(0, (ended if world.original else time.monotonic()) + LEASE + 1 - time.monotonic()))
+    publish_later(world, to_queues=False)
+    if world.is_waybill:
         add_latecomers(world, "latecomer", False)
-    kept = held | drain(world)
-    if not world.rabbitmq:
+    for topic in world.oracle.topics.values() if "only_kafka" in features else ():
+        topic.visitors.add(f"{VISITOR}last.{topic.name}")
+    drained = drain(world)
+    if "mistakes" in features and any(each.kind for each in world.oracle.topics.values()):
+        publish_later(world, to_queues=True)  # only now, since a full queue would drop earlier messages
+        drained |= drain(world)
+    if world.is_waybill:
         if any(each.keeps for each in world.oracle.topics.values()):
             add_latecomers(world, "replay", True)
             drain(world)
@@ -165,4 +184,4 @@ def finish(world: World, features: set[str]) -> set[int]:
         if "trash" in features:
             check_trash(world)
         world.check_processes()
-    return kept
+    return held, drained

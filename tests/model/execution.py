@@ -1,7 +1,8 @@
-"""Carries out a plan on Waybill, compares it with RabbitMQ where that can be done, and shrinks one that fails."""
+"""Carries out a plan on Waybill and its twin, repeats it on RabbitMQ or Kafka if they can, and shrinks one that fails."""
 import contextlib
 import dataclasses
 import inspect
+import itertools
 import tempfile
 import time
 import traceback
@@ -10,18 +11,23 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import features
+import settings
 from clients import http_api
 from ending import finish
 from oracle import CONFIRMED, EXPIRED, LASTING, RETENTION, UNUSED, Finding
 from planner import Plan
 from steps import KINDS, Step
 from steps.backing_up import remember
+from steps.declaring import COPY_GROUP
+from steps.mistaking import undo_all
 from support.cluster import Cluster
 from support.network import Loopback, Namespaces, Network
 from support.zookeeper import ZOOKEEPER
-from world import FLAGS, RabbitMQ, World
+from twin import Difference, Twins
+from world import FLAGS, Kafka, RabbitMQ, World
 
-LOOPBACK = Loopback()
+LOOPBACK, TWIN_LOOPBACK = Loopback(), Loopback()
+NUMBERS_PER_STEP = 100  # so a message has the same number on every broker
 COMPARISONS = 3  # timers fire at different moments in two brokers, so a difference counts only if it comes every time
 
 
@@ -30,10 +36,27 @@ class Setup:
     binaries: Path
     rabbitmq: RabbitMQ | None = None
     keep: Path | None = None  # a folder for the nodes' files, which otherwise go with the run
+    kafka: Kafka | None = None
 
 
-def take(world: World, step: Step) -> None:
+def keeps_mistakes(world: World, step: Step) -> bool:
+    """A deleted topic has no traffic, and a group that starts meanwhile would rightly miss what is in the trash."""
+    kind, topic = KINDS[step.name], world.oracle.topics.get(step.arguments.get("topic", ""))
+    if set(kind.features) & set(features.FAULTS):
+        return step.name != "force_leader"
+    group = step.arguments.get("group", "billing") if "group" in kind.parameters else COPY_GROUP * (step.name == "copy")
+    return kind.keeps_mistakes and not (topic and (world.deleted or group and group not in topic.groups)
+                                        or step.arguments.get("own_group"))
+
+
+def take(world: World, number: int, step: Step) -> None:
     kind, arguments = KINDS[step.name], dict(step.arguments)
+    world.counter = itertools.count(number * NUMBERS_PER_STEP)
+    if not keeps_mistakes(world, step):
+        undo_all(world)
+    world.counter = itertools.count(number * NUMBERS_PER_STEP + 20)
+    if world.is_reference and set(kind.features) & set(features.FAULTS):
+        return
     if world.is_wrecked and step.name not in ("back_up", "restore") or arguments.get("name") in world.oracle.topics:
         return
     name = arguments.get("topic") or arguments.get("name")
@@ -48,25 +71,28 @@ def take(world: World, step: Step) -> None:
                                       for feature in kind.choices[parameter].features_used_by(value))}
         for feature in used - (unused if isinstance(unused, set) else set()):
             world.meet(feature, *([name] if name else earlier | world.oracle.topics.keys()))
+    for name, _ in world.mistakes:
+        if name in world.oracle.topics:
+            world.oracle.topics[name].replay(from_trash=True)
     world.check_processes()
     world.check_owner()
     world.poll_holders()
     world.apply_settings()
-    if world.history and not world.is_wrecked and not step.name.startswith("back_up"):
+    is_whole = not (world.original or world).mistakes and not set(kind.features) & set(features.FAULTS)
+    if world.history and is_whole and not world.is_wrecked and not step.name.startswith("back_up"):
         remember(world)
 
 
 @contextlib.contextmanager
-def on_waybill(setup: Setup, plan: Plan) -> Iterator[World]:
+def on_waybill(setup: Setup, nodes: int, network: Network, interface: str) -> Iterator[World]:
     with contextlib.ExitStack() as cleanup:
+        cleanup.callback(network.close)
         work = Path(tempfile.mkdtemp(dir=setup.keep) if setup.keep else
                     cleanup.enter_context(tempfile.TemporaryDirectory(prefix="waybill-model-")))
-        is_cut = plan.nodes > 1 and any(each.name == "cut_off" for each in plan.steps)
-        network: Network = Namespaces([*"123", ZOOKEEPER]) if is_cut else LOOPBACK
-        cleanup.callback(network.close)
-        cluster = cleanup.enter_context(Cluster(setup.binaries, work, plan.nodes, *FLAGS, network=network,
-                                                zookeeper=plan.nodes > 1))
-        yield cleanup.enter_context(contextlib.closing(World(cluster, work)))
+        cluster = Cluster(setup.binaries, work, nodes, *FLAGS, network=network, zookeeper=nodes > 1)
+        cluster.preload_faults()
+        cleanup.enter_context(cluster)
+        yield cleanup.enter_context(contextlib.closing(World(cluster, work, interface)))
 
 
 @contextlib.contextmanager
@@ -83,9 +109,55 @@ def on_rabbitmq(server: RabbitMQ) -> Iterator[World]:
 
 
 def play(world: World, plan: Plan) -> set[int]:
-    for step in plan.steps:
-        take(world, step)
-    return finish(world, plan.features)
+    """@returns the messages that the broker has kept until the end"""
+    for number, step in enumerate(plan.steps, 1):
+        take(world, number, step)
+    held, drained = finish(world, plan.features, time.monotonic())
+    return held | {number for *_, number in drained}
+
+
+@contextlib.contextmanager
+def blaming_the_twin() -> Iterator[None]:
+    try:
+        yield
+    except Finding as finding:
+        raise Finding(finding.kind, f"on the twin: {finding.text}") from None
+
+
+def play_on_twins(twins: Twins, plan: Plan) -> None:
+    for number, step in enumerate(plan.steps, 1):
+        take(twins.original, number, step)
+        with blaming_the_twin():
+            take(twins.twin, number, step)
+        twins.note_step()
+    ended = time.monotonic()
+    _, ours = finish(twins.original, plan.features, ended)
+    with blaming_the_twin():
+        _, theirs = finish(twins.twin, plan.features, ended)
+    twins.compare_deliveries(ours, theirs)
+    twins.compare_new_groups("at the end")
+
+
+def compare_with_kafka(world: World, broker: Kafka, plan: Plan) -> None:
+    """What Kafka delivers to a group, Waybill delivers, and what both have accepted they describe alike."""
+    other = World(broker, Path(), "kafka")
+    play(other, plan)
+    stored = {each.number for topic in world.oracle.topics.values() for each in topic.messages
+              if each.state == CONFIRMED and each.number not in topic.superseded()}
+    if missing := {(group.split(".")[0], number) for _, group, number in other.reached - world.reached if number in stored}:
+        raise Difference("unlike Kafka", "only Kafka has delivered these", missing)
+    values = {(key, settings.described(other, topic).get(key), settings.described(world, topic).get(key))
+              for topic, key in other.configs & world.configs if world.interface == "kafka"}
+    if unlike := {(key, f"Kafka: {theirs}", f"Waybill: {ours}") for key, theirs, ours in values if theirs != ours}:
+        raise Difference("unlike Kafka", "these settings differ", unlike)
+
+
+def with_own_names(plan: Plan) -> Plan:
+    """All runs share one Kafka."""
+    suffix = uuid.uuid4().hex[:8]
+    return dataclasses.replace(plan, steps=[
+        Step(each.name, {key: f"{value}-{suffix}" if key in ("name", "topic") else value
+                         for key, value in each.arguments.items()}) for each in plan.steps])
 
 
 def unseen(world: World) -> set[int]:
@@ -105,23 +177,42 @@ class Result:
     finding: Finding | None = None
     pairs: set[features.Pair] = dataclasses.field(default_factory=set)
     confirmed: int = 0
-    is_compared: bool = False
+    compared_with: str = ""
+
+
+def execute_once(setup: Setup, plan: Plan, result: Result) -> None:
+    if setup.kafka and "only_kafka" in plan.features:
+        plan, result.compared_with = with_own_names(plan), "Kafka"
+    is_cut = plan.nodes > 1 and any(each.name == "cut_off" for each in plan.steps)
+    with on_waybill(setup, plan.nodes, Namespaces([*"123", ZOOKEEPER]) if is_cut else LOOPBACK, plan.interfaces[0]) as world, \
+            on_waybill(setup, 1, TWIN_LOOPBACK, plan.interfaces[1]) as twin:
+        twins = Twins(world, twin)
+        play_on_twins(twins, plan)
+        result.pairs = {pair for met in world.met.values() for pair in features.pairs_of(met - features.SHAPES)}
+        result.confirmed = len({debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED})
+        if setup.kafka and result.compared_with == "Kafka":
+            compare_with_kafka(world, setup.kafka, plan)
+        twins.compare_later()
+        twins.compare_settings()
+    if setup.rabbitmq and plan.features <= features.OF_AMQP:
+        result.compared_with = "RabbitMQ"
+        with on_rabbitmq(setup.rabbitmq) as other:
+            if dropped := play(other, plan) & unseen(world):
+                raise Difference("dropped", "RabbitMQ kept these messages, which no client got from Waybill", dropped)
 
 
 def execute(setup: Setup, plan: Plan) -> Result:
-    result = Result(is_compared=setup.rabbitmq is not None and plan.features <= features.OF_AMQP)
+    result = Result()
+    settings.load_rows(setup.binaries)
     try:
         for _ in range(COMPARISONS):
-            with on_waybill(setup, plan) as world:
-                play(world, plan)
-            result.pairs = {pair for met in world.met.values() for pair in features.pairs_of(met - features.SHAPES)}
-            result.confirmed = len({debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED})
-            if not setup.rabbitmq or not result.is_compared:
-                return result
-            with on_rabbitmq(setup.rabbitmq) as other:
-                if not (dropped := play(other, plan) & unseen(world)):
-                    return result
-        raise Finding("dropped", f"RabbitMQ kept the messages {sorted(dropped)}, which no client got from Waybill")
+            try:
+                execute_once(setup, plan, result)
+            except Difference as difference:
+                result.finding = difference
+            else:
+                result.finding = None
+                break
     except Finding as finding:
         result.finding = finding
     except (Exception, SystemExit):  # of the test itself, or of a node that does not start or stop

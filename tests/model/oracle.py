@@ -11,6 +11,7 @@ from queue_settings import Policy, Settings, age_in_seconds, effective
 
 QUEUE = "queue"  # the group of an AMQP queue
 KAFKA_GROUP = "reports"
+VISITOR = "visitor-"  # begins the names of Kafka's groups that nobody has declared
 OVERHEAD = 1024  # bytes that retention may count beside a body
 UNCONFIRMED, CONFIRMED, UNDECIDED, ROLLED_BACK = "unconfirmed", "confirmed", "undecided", "rolled back"
 ACKED, DELETED, EXPIRED, OVERFLOW, RETENTION, FILTER = "acked", "deleted", "expired", "overflow", "retention", "filter"
@@ -18,6 +19,10 @@ DEAD, COMPACTED = "dead", "compacted"
 IDLE = 10  # seconds without a commit after which compaction may pass a Kafka group
 LASTING = 60  # seconds; a longer time to live outlasts a run
 UNUSED = "unused"  # beside DELETED, for a queue that has expired
+
+
+def is_kafka(group: str) -> bool:
+    return group == KAFKA_GROUP or group.startswith(VISITOR)
 
 
 class Finding(Exception):
@@ -109,6 +114,10 @@ class Topic:
     purged_for_all: set[int] = dataclasses.field(default_factory=set)  # perhaps
     ever_dead: set[int] = dataclasses.field(default_factory=set)
     has_outsiders: bool = False  # groups that are owed nothing, since they started at the end
+    visitors: set[str] = dataclasses.field(default_factory=set)  # in `groups` only once they have committed
+    was_fetched: bool = False  # by a client of Kafka's, which also takes records that it never shows
+    has_limits: bool = False  # a group has had one
+    configured: set[str] = dataclasses.field(default_factory=set)  # the groups that have been given settings
     broadcast: str = ""  # the group of the running instance
     may_be_missing: bool = False  # a policy lets the queue expire, or it is being deleted
     used_at: float = 0  # at the earliest; for `expires`
@@ -336,8 +345,9 @@ class Oracle:
             for topic in self.topics.values():
                 settings = self.settings(topic)
                 self.apply_retention(topic, settings, now)
-                if topic.passes_idle_from <= now and (KAFKA_GROUP in topic.groups or topic.has_outsiders):
-                    for group in topic.groups.get(KAFKA_GROUP, Group()), topic.unread:
+                idle = [group for name, group in topic.groups.items() if is_kafka(name)]
+                if topic.passes_idle_from <= now and (idle or topic.has_outsiders):
+                    for group in *idle, topic.unread:
                         group.excuse(COMPACTED)
                 if topic.kind in ("classic", "quorum"):
                     self.apply_arguments(topic, settings, now)

@@ -2,12 +2,14 @@
 import contextlib
 import dataclasses
 import random
+from collections.abc import Sequence
 from typing import Any
 
 import hypothesis
 from hypothesis import stateful, strategies
 
 import features
+import settings
 from steps import KINDS, Kind, Step
 from steps.declaring import QUEUES
 
@@ -16,7 +18,11 @@ LENGTHS = {1: [8, 8, 12, 12, 18, 28], 3: [14, 20, 28]}
 PAIRS = features.pairs_of(features.ALL)
 random.Random(0).shuffle(PAIRS)
 AMQP_PAIRS = [pair for pair in PAIRS if features.OF_AMQP.issuperset(pair)]
-STRIDE = 4  # one seed of so many takes the next of all pairs; the others use only AMQP, which costs a fraction of the CPU
+MISTAKE_PAIRS = [pair for pair in PAIRS if "mistakes" in pair and not set(pair) & {*features.OF_CLUSTERS, *features.OF_QUEUES}]
+KAFKA_PAIRS = [pair for pair in PAIRS if features.OF_KAFKA.issuperset(pair)]
+# Seeds take turns. Runs with only AMQP or only Kafka's protocol cost little, and can be compared with those brokers.
+TURNS = [PAIRS, AMQP_PAIRS, MISTAKE_PAIRS, KAFKA_PAIRS, AMQP_PAIRS, MISTAKE_PAIRS]
+STRIDE = len(TURNS)
 
 
 @dataclasses.dataclass
@@ -24,17 +30,21 @@ class Plan:
     nodes: int
     features: set[str]
     steps: list[Step]
+    interfaces: tuple[str, str] = ("flags", "http")  # through which the original and the twin get their settings
 
 
 def pair_of(seed: int) -> features.Pair:
-    return AMQP_PAIRS[seed % len(AMQP_PAIRS)] if seed % STRIDE else PAIRS[seed // STRIDE % len(PAIRS)]
+    pairs = TURNS[seed % STRIDE]
+    return pairs[(seed // STRIDE + seed % STRIDE * 7) % len(pairs)]
 
 
-def choose_features(chance: random.Random, required: set[str], excluded: set[str], prefers_amqp: bool) -> set[str]:
+def choose_features(chance: random.Random, required: set[str], excluded: set[str], turn: list[features.Pair]) -> set[str]:
     chosen: set[str] = set()
     allowed = set(features.ALL) - excluded
-    if prefers_amqp and required <= features.OF_AMQP and not excluded & {"amqp", "queues"}:
+    if turn is AMQP_PAIRS and required <= features.OF_AMQP and not excluded & {"amqp", "queues"}:
         required, allowed = required | {"queues"}, allowed & features.OF_AMQP
+    if is_kafka := turn is KAFKA_PAIRS and required <= features.OF_KAFKA and "kafka" not in excluded:
+        required, allowed = required | {"kafka"} | {"settings"} - excluded, allowed & features.OF_KAFKA
 
     def add(feature: str) -> None:
         chosen.add(feature)
@@ -59,12 +69,21 @@ def choose_features(chance: random.Random, required: set[str], excluded: set[str
     add_some(features.HABITS, 1, 1, 2)
     add_some(features.PROPERTIES, 1, 2)
     add_some(features.OPERATIONS, 0, 1, 2)
-    add_some(features.FAULTS, 0, 0, 0, 0, 1)
+    add_some(["mistakes"], 0, 1)
+    add_some(["settings", "compaction", "keep"], *[0, 1, 2] * ("mistakes" in chosen), 0)
+    add_some([each for each in features.FAULTS if turn is not MISTAKE_PAIRS or each not in features.OF_CLUSTERS], 0, 0, 0, 1)
+    if is_kafka:
+        return chosen | {"topics", "only_kafka"}
     if {"exclusive", "move"} <= chosen:  # only a stored queue can move
         chosen.add("dead_letter_exchanges")
-    if "streams" in required and required & features.OF_GROUPS or chance.random() < 0.4 and allowed - features.OF_AMQP:
+    if "streams" in required and required & features.OF_GROUPS or chance.random() < (0.7 if "mistakes" in chosen else 0.4) and (
+            allowed - features.OF_AMQP):
         chosen.add("groups")
     return chosen if "queues" in chosen else chosen | {"topics"}
+
+
+def suits(kind: Kind, chosen: set[str]) -> bool:
+    return chosen.issuperset(kind.features) and (kind.on_kafka or "only_kafka" not in chosen)
 
 
 class Planner(stateful.RuleBasedStateMachine):
@@ -103,7 +122,7 @@ class Planner(stateful.RuleBasedStateMachine):
         names = [each.name for each in self.plan.steps]
         used = {feature for name in names if not KINDS[name].assists for feature in KINDS[name].features}
         with_steps = self.plan.features & {kind.features[0] for kind in KINDS.values()
-                                           if kind.features and self.plan.features.issuperset(kind.features)}
+                                           if kind.features and suits(kind, self.plan.features)}
         if len(names) >= self.length and names.count("publish") >= 2 and with_steps <= used and not self.uncreated:
             raise Planned(self.plan)
 
@@ -124,25 +143,29 @@ def planner_for(chosen: set[str]) -> type[Planner]:
         return stateful.precondition(lambda self: self.can_take(kind))(stateful.rule(data=strategies.data())(rule))
 
     return type("Planner", (Planner,), {f"{name}_{number}": rule_for(name, kind) for name, kind in KINDS.items()
-                                        if chosen.issuperset(kind.features) for number in range(kind.weight)})
+                                        if suits(kind, chosen) for number in range(kind.weight)})
 
 
-def plan_for(seed: int, required: set[str], excluded: set[str]) -> Plan:
-    """It has the features `required`, or else the seed's pair."""
+def plan_for(seed: int, required: set[str], excluded: set[str], interfaces: Sequence[str] = settings.INTERFACES[1:]) -> Plan:
+    """It has the features `required`, or else the seed's pair. The twin has one of `interfaces`."""
     chance = random.Random(seed)
-    chosen = choose_features(chance, required or set(pair_of(seed)) - excluded, excluded, seed % STRIDE > 0)
-    share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else 0.01
+    chosen = choose_features(chance, required or set(pair_of(seed)) - excluded, excluded, TURNS[seed % STRIDE])
+    share = 1 if chosen & set(features.OF_CLUSTERS) else 0.5 if chosen & {"kill", "takeover"} else (
+        0.2 if chosen & set(features.FAULTS) else 0.01)
     nodes = 3 if chance.random() < share else 1
-    shortest = chance.choice(LENGTHS[nodes])
+    shortest = chance.choice(LENGTHS[nodes]) + 8 * ("mistakes" in chosen)
+    ways = "flags", chance.choice(interfaces)
+    if "only_kafka" in chosen and nodes == 1 and chance.random() < 0.6:
+        ways = "kafka", "flags"
     planner = planner_for(chosen)
     for attempt in range(100):
         length = shortest + 2 * attempt  # until there is room for all features
-        settings = hypothesis.settings(max_examples=25, stateful_step_count=length, phases=[hypothesis.Phase.generate],
-                                       database=None, deadline=None, suppress_health_check=hypothesis.HealthCheck.all())
+        options = hypothesis.settings(max_examples=25, stateful_step_count=length, phases=[hypothesis.Phase.generate],
+                                      database=None, deadline=None, suppress_health_check=hypothesis.HealthCheck.all())
         try:
             with contextlib.suppress(hypothesis.errors.Unsatisfiable):
                 stateful.run_state_machine_as_test(hypothesis.seed(seed * 100 + attempt)(lambda: planner(nodes, chosen, length)),
-                                                   settings=settings)
+                                                   settings=options)
         except Planned as planned:
-            return planned.plan
+            return dataclasses.replace(planned.plan, interfaces=ways)
     raise ValueError(f"no plan has the features {', '.join(sorted(chosen))}")

@@ -8,16 +8,21 @@ from pathlib import Path
 from typing import Any
 
 import features
+from clients import Refused, kafka_admin
 from execution import Setup, execute
 from oracle import Finding
 from planner import Plan
 from steps import KINDS, Step
+from support.checks import until
+from support.kafka_brokers import produce, take_and_commit
 from support.programs import free_port
 from support.rabbitmq import a_rabbitmq
-from world import RabbitMQ
+from support.real_kafka import real_kafka
+from world import Kafka, RabbitMQ
 
 HERE = Path(__file__).resolve().parent
 BUILT = HERE.parents[1] / "build" / "release" / "apps"
+KAFKA_CACHE = BUILT.parent / "tests" / "long" / "cache"
 
 
 def apps_folder(text: str) -> Path:
@@ -28,8 +33,8 @@ def apps_folder(text: str) -> Path:
 
 
 def script_of(plan: Plan, finding: Finding) -> str:
-    options = [f"nodes={plan.nodes}", *["trash=True"] * (finding.kind == "not in the trash"),
-               *["rabbitmq=True"] * (finding.kind == "dropped")]
+    options = [f"nodes={plan.nodes}", f"interfaces={plan.interfaces}", *["trash=True"] * (finding.kind == "not in the trash"),
+               *["rabbitmq=True"] * (finding.kind == "dropped"), *["kafka=True"] * (finding.kind == "unlike Kafka")]
     created: set[str] = set()
     steps = []
     for step in plan.steps:  # shrinking may have left out a topic's creation, and then its steps do nothing
@@ -46,6 +51,26 @@ def running_rabbitmq() -> Iterator[RabbitMQ]:
     port = free_port()
     with tempfile.TemporaryDirectory(prefix="waybill-model-") as work, a_rabbitmq(Path(work), management_port=port) as address:
         yield RabbitMQ(address, f"127.0.0.1:{port}")
+
+
+@contextlib.contextmanager
+def running_kafka(cache: Path) -> Iterator[Kafka]:
+    with real_kafka(cache, settings={"group.initial.rebalance.delay.ms": 0, "auto.create.topics.enable": "false"}) as address:
+        await_group_coordinator(address)
+        yield Kafka(address)
+
+
+def await_group_coordinator(address: str) -> None:
+    until("Kafka creates a topic", lambda: succeeds(lambda: kafka_admin.create(address, "first", 1)))
+    produce(address, "first", ["record"])
+    take_and_commit(address, "first", "first")
+
+
+def succeeds(request: Callable[[], None]) -> bool:
+    with contextlib.suppress(Refused):
+        request()
+        return True
+    return False
 
 
 class Recorder:
@@ -66,7 +91,8 @@ class Recorder:
 
 
 @contextlib.contextmanager
-def scenario(nodes: int, trash: bool = False, rabbitmq: bool = False) -> Iterator[Recorder]:
+def scenario(nodes: int, interfaces: tuple[str, str] = ("flags", "http"), trash: bool = False, rabbitmq: bool = False,
+             kafka: bool = False) -> Iterator[Recorder]:
     """Runs the body's steps when it ends, and exits with 1 if the oracle finds something."""
     parser = argparse.ArgumentParser(description="Runs a scenario of tests/model on nodes of its own.")
     parser.add_argument("--bin", type=apps_folder, default=str(BUILT), help="the build's apps folder (default: this checkout's)")
@@ -76,9 +102,10 @@ def scenario(nodes: int, trash: bool = False, rabbitmq: bool = False) -> Iterato
         options.keep.mkdir(parents=True, exist_ok=True)
     recorder = Recorder()
     yield recorder
-    with running_rabbitmq() if rabbitmq else contextlib.nullcontext() as server:
-        plan = Plan(nodes, {"trash"} if trash else set(features.OF_AMQP), recorder.steps)
-        finding = execute(Setup(options.bin, server, options.keep), plan).finding
+    with running_rabbitmq() if rabbitmq else contextlib.nullcontext() as server, \
+            running_kafka(KAFKA_CACHE) if kafka else contextlib.nullcontext() as broker:
+        plan = Plan(nodes, {"trash"} if trash else {"only_kafka"} if kafka else set(features.OF_AMQP), recorder.steps, interfaces)
+        finding = execute(Setup(options.bin, server, options.keep, broker), plan).finding
     if finding:
         sys.exit(f"{finding.kind}: {finding.text}")
     print("nothing found")

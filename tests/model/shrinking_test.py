@@ -7,6 +7,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 import ending  # noqa: E402
+import settings  # noqa: E402
 from execution import Setup, execute, shrink  # noqa: E402
 from planner import Plan, plan_for  # noqa: E402
 from scenario import Recorder, script_of  # noqa: E402
@@ -16,6 +17,9 @@ from support.programs import parse_bin, try_run  # noqa: E402
 
 def faulty_build(sound: Path, folder: Path) -> Path:
     """Its command line seeks to the end when it is asked for the start. That loss does not depend on timing."""
+    (folder / "tests").symlink_to(sound.parent / "tests")
+    folder /= "apps"
+    folder.mkdir()
     (folder / "waybilld").symlink_to(sound / "waybilld")
     (folder / "waybill").mkdir()
     program = folder / "waybill" / "waybill"
@@ -38,6 +42,7 @@ def noisy_plan() -> Plan:
 
 def main() -> None:
     sound = parse_bin(__doc__).resolve()
+    settings.load_rows(sound)
     must("a seed has one plan", plan_for(7, set(), set()) == plan_for(7, set(), set()) != plan_for(8, set(), set()))
     with tempfile.TemporaryDirectory(prefix="waybill-model-") as folder:
         setup = Setup(faulty_build(sound, Path(folder)))

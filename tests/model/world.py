@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from clients import Holder, Reading, Refused, amqp, http_api, native
-from oracle import QUEUE, Finding, Oracle, Topic
+from oracle import ACKED, QUEUE, Finding, Oracle, Topic, is_kafka
 from support.cluster import Cluster
 from support.processes import Process
 from support.programs import ask_http
@@ -20,9 +20,10 @@ SILENCE_MAX = 12  # seconds without a delivery, while messages are owed; a dead 
 MISSING = ("unknown_topic", "unknown_group")  # if that is a loss, the debts show it
 # Short timers, so that a run of seconds sees their effects.
 LEASE = 3  # seconds
+DISK_FREE_MIN = 256 << 20  # bytes
 FLAGS = ["--partitions.retention-interval=200ms", "--delivery.delay=50ms", "--delivery.delay-max=200ms",
          f"--delivery.lease={LEASE}s", "--amqp.confirm-timeout=2s", "--kafka.rebalance-delay=10ms", "--kafka.auto-create=false",
-         "--storage.disk-free-min=0", "--storage.generation-bytes=16MiB", "--net.allow-insecure=true"]
+         f"--storage.disk-free-min={DISK_FREE_MIN}", "--storage.generation-bytes=16MiB", "--net.allow-insecure=true"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -32,11 +33,20 @@ class RabbitMQ:
     vhost: str = ""
 
 
-class World:
-    """On RabbitMQ there is no `cluster`, and only the steps of AMQP work."""
+@dataclasses.dataclass(frozen=True)
+class Kafka:
+    address: str
 
-    def __init__(self, broker: Cluster | RabbitMQ, work: Path) -> None:
+
+class World:
+    """On RabbitMQ and Kafka there is no `cluster`, and only the steps of their protocol work."""
+
+    def __init__(self, broker: Cluster | RabbitMQ | Kafka, work: Path, interface: str = "flags") -> None:
         self.work = work
+        self.interface = interface  # for settings
+        self.original: World | None = None  # if this is its twin
+        self.kafka = broker if isinstance(broker, Kafka) else None
+        self.is_waybill = isinstance(broker, Cluster)
         self.rabbitmq = broker if isinstance(broker, RabbitMQ) else None
         if isinstance(broker, Cluster):
             self.cluster = broker
@@ -44,6 +54,7 @@ class World:
         self.counter = itertools.count(1)
         self.met: dict[str, set[str]] = {}  # the features that each topic has seen
         self.seen: set[int] = set()  # by any consumer
+        self.reached: set[tuple[str, str, int]] = set()  # topic, group and message; also dead letters
         self.holders: list[tuple[Holder, str]] = []  # each with its node's address
         self.owner: amqp.Connection | None = None  # of the exclusive queues
         self.instances: dict[str, Process] = {}  # of broadcasts, by topic
@@ -57,10 +68,23 @@ class World:
         self.is_wrecked = False  # all disks are lost, and nothing is restored yet
         self.was_restored = False
         self.has_replaced_zookeeper = False
+        self.has_jumped = False  # timestamps may stand still since
+        self.was_forced = False
         self.was_repeated = False  # the last request of `insist`
         self.history: list[tuple[float, Oracle]] = []  # after each step since the first backup
         self.backed_up = 0  # how much of `history` the archive has
         self.standbys: dict[str, Oracle] = {}  # by node, the most recent last
+        self.mistakes: list[tuple[str, Callable[[], object]]] = []  # each with its topic and its undo
+        self.deleted: set[str] = set()  # the topics that are in the trash by mistake
+        self.last_undo = 0  # a number above those of all earlier messages
+        self.keeps_more = False  # than the twin, perhaps, because a setting was reversed
+        self.clock_error = 0  # seconds by which a node may be wrong
+        self.configs: set[tuple[str, str]] = set()  # the topics' settings that were given and accepted
+
+    @property
+    def is_reference(self) -> bool:
+        """It is spared the faults and the mistakes."""
+        return self.original is not None or not self.is_waybill
 
     # ---- Connecting
 
@@ -76,6 +100,8 @@ class World:
                     self.native().call("topic", "set", queue.name, "--shared", timeout=2)
 
     def address(self, listener: str, node: int = 0) -> str:
+        if self.kafka:
+            return self.kafka.address
         if listener == "kafka":
             self.share_queues()
         if self.rabbitmq:
@@ -136,7 +162,7 @@ class World:
 
     def doubts_settings(self) -> bool:
         """A restored cluster refuses some changes of a topic for longer than a run lasts."""
-        return self.was_restored and ZOOKEEPER in self.cluster.processes
+        return self.original.doubts_settings() if self.original else self.was_restored and ZOOKEEPER in self.cluster.processes
 
     def roll_back_transactions(self) -> None:
         with contextlib.suppress(Refused):
@@ -152,9 +178,10 @@ class World:
 
     def dead_letters(self, topic: Topic, group: str) -> set[int]:
         found: set[int] = set()
-        if not self.rabbitmq and not (group == QUEUE and (topic.kind == "stream" or topic.may_be_in_memory())):
+        if self.is_waybill and not (group == QUEUE and (topic.kind == "stream" or topic.may_be_in_memory())):
             self.insist(lambda: found.update(http_api.dead_letters(self.address("http"), topic.name, group)), ["404"])
         topic.ever_dead |= found
+        self.reached |= {(topic.name, group, each) for each in found}
         return found
 
     def note_dead_letters(self, topic: Topic) -> None:
@@ -179,13 +206,20 @@ class World:
             self.met.setdefault(topic, set()).add(feature)
 
     def apply_settings(self) -> None:
-        self.oracle.apply_settings(time.time())
+        self.oracle.apply_settings(time.time() + self.clock_error)
+
+    def note_start_at_end(self, topic: Topic) -> None:
+        """A Kafka group's first commit acknowledges the backlog, unless its leader knows that nobody has fetched it."""
+        if topic.was_fetched or self.is_waybill and (self.is_faulty or len(self.cluster.nodes) > 1):
+            topic.unread.excuse(ACKED)
 
     def note_deliveries(self, reading: Reading, checks_order: bool = True) -> None:
         """The order is known only of a consumer that ran while no other did."""
         self.seen |= reading.numbers()
         reading.noted = len(reading.deliveries)
-        if not self.rabbitmq:
+        self.reached |= {(reading.topic, reading.group, each) for each in reading.numbers()}
+        self.oracle.topics[reading.topic].was_fetched |= is_kafka(reading.group)
+        if self.is_waybill:
             self.oracle.topics[reading.topic].deliver(reading.group, reading.numbers())
             self.oracle.topics[reading.topic].check_order(reading.group, reading.deliveries * checks_order)
 
@@ -265,7 +299,7 @@ class World:
                 self.release(holder, "disconnect")
 
     def check_processes(self) -> None:
-        for each in [] if self.rabbitmq else self.cluster.processes.values():
+        for each in self.cluster.processes.values() if self.is_waybill else []:
             if each.wanted and not each.is_running():
                 raise Finding("crashed", f"{each.name} ended with {each.process.returncode}: {each.log.read_text()[-1500:]}")
 
@@ -280,7 +314,7 @@ class World:
         return [f"{each['topic']}/{each['partition']} is {each['state']}, in sync: {each['in_sync']}; {each['detail']}"
                 for each in partitions if each["state"] != "leading" or len(each["in_sync"]) < len(each["replicas"])] + [
                 f"{name} is missing" for name, topic in self.oracle.topics.items()
-                if name not in listed and not (topic.may_be_missing or topic.is_exclusive or self.is_wrecked)]
+                if name not in listed | self.deleted and not (topic.may_be_missing or topic.is_exclusive or self.is_wrecked)]
 
     def heal(self) -> None:
         """Ends all faults, and does what the manual asks of an operator until everything is served."""
@@ -290,6 +324,8 @@ class World:
         self.cluster.start()
         for name in self.cluster.nodes:
             self.cluster.heal(name)
+            self.cluster.limit_disk(name, 0)
+            self.cluster.shift_clock(name, 0)
         started = adopted = time.monotonic()
         while True:
             self.check_processes()
@@ -310,7 +346,8 @@ class World:
         self.oracle.disturb()
         self.check_owner()
         self.poll_holders()
-        self.is_faulty = False
+        self.apply_settings()
+        self.is_faulty, self.clock_error = False, 0
 
     def close(self) -> None:
         for holder, _ in self.holders:

@@ -7,10 +7,9 @@ from typing import Any
 
 import confluent_kafka  # type: ignore[import]
 import kafka  # type: ignore[import]
-from confluent_kafka.admin import AdminClient, ConfigResource  # type: ignore[import]
 
 from clients import TIMEOUT, Batch, Reading, Refused, deadline
-from oracle import Message
+from oracle import VISITOR, Message
 from support.kafka_python import ignore_closed_connections
 
 QUIET: dict[str, Any] = {"log_level": 0}
@@ -41,11 +40,14 @@ def publish(address: str, batch: Batch) -> None:
         producer.flush(TIMEOUT + 1)
 
 
-def consume(address: str, reading: Reading, partitions: int, auto_commits: bool = False) -> dict[int, int]:
-    """As a member. Only the outcome `ack` commits. @returns the next offset of each partition that had records"""
+def consume(address: str, reading: Reading, partitions: int, auto_commits: bool = False,
+            meanwhile: Callable[[], None] | None = None) -> dict[int, int]:
+    """As a member. Only the outcome `ack` commits. `meanwhile` is called when it has reached the end.
+    @returns the next offset of each partition that had records"""
     auto_commits &= reading.outcome == "ack"
     member = confluent_kafka.Consumer({
-        "bootstrap.servers": address, "group.id": reading.group, "auto.offset.reset": "earliest",
+        "bootstrap.servers": address, "group.id": reading.group,
+        "auto.offset.reset": "latest" if reading.group.startswith(f"{VISITOR}late") else "earliest",
         "enable.auto.commit": auto_commits,
         "enable.partition.eof": True, "fetch.wait.max.ms": 50, "session.timeout.ms": 6000, "heartbeat.interval.ms": 300,
         "socket.timeout.ms": TIMEOUT * 1000, **QUIET})
@@ -64,6 +66,9 @@ def consume(address: str, reading: Reading, partitions: int, auto_commits: bool 
                 end = time.monotonic() + 1
             elif record.error().code() == confluent_kafka.KafkaError._PARTITION_EOF:
                 ended.add(record.partition())
+                if meanwhile and len(ended) == partitions:
+                    meanwhile()
+                    meanwhile, ended, end = None, set(), time.monotonic() + 1
         if auto_commits:
             time.sleep(0.1)  # it works on the last record, while the client prefetches
         elif offsets and reading.outcome == "ack":
@@ -113,10 +118,3 @@ def follow_with_kafka_python(address: str, reading: Reading, meanwhile: Callable
 def close_kafka_python(member: Any) -> None:
     with deadline(TIMEOUT):
         member.close(autocommit=False)
-
-
-def alter_topic(address: str, topic: str, config: dict[str, str]) -> None:
-    admin = AdminClient({"bootstrap.servers": address, **QUIET})
-    with guarded():
-        for outcome in admin.alter_configs([ConfigResource("topic", topic, config)], request_timeout=TIMEOUT).values():
-            outcome.result()

@@ -47,6 +47,8 @@ class Kind:
     after: list[str]  # the steps that must have come earlier
     most: int  # times in one plan
     assists: bool  # it only prepares or ends another step, and does not count as a use of its feature
+    keeps_mistakes: bool  # otherwise all are undone first
+    on_kafka: bool  # it can do without any other protocol
     choices: dict[str, Choice]
 
     @functools.cached_property
@@ -67,11 +69,12 @@ KINDS: dict[str, Kind] = {}
 
 
 def step(*features: str, weight: int = 2, after: str = "", most: int = 100, assists: bool = False,
-         **choices: Choice) -> Callable[[Action], Action]:
+         keeps_mistakes: bool = False, on_kafka: bool = False, **choices: Choice) -> Callable[[Action], Action]:
     """The function gets the world, and a value of each choice. A parameter `topic` gets one of the run's topics, and
     `name` the name for a new one. It returns False if it had no effect, or the set of its arguments' features that had none."""
     def register(action: Action) -> Action:
-        KINDS[action.__name__] = Kind(action, list(features), weight, after.split(), most, assists, choices)
+        KINDS[action.__name__] = Kind(action, list(features), weight, after.split(), most, assists, keeps_mistakes, on_kafka,
+                                      choices)
         return action
     return register
 
@@ -80,4 +83,5 @@ NODE = Choice(0, 1, 2)
 GROUP = Hint(topics=["billing"] * 2, queues=["queue"] * 3, groups=["shipping"], kafka=["reports"],
              copy=["mirroring"] * 3)
 
-from steps import administering, backing_up, consuming, declaring, failing, publishing, reshaping, transacting  # noqa: E402, F401
+from steps import (administering, backing_up, consuming, declaring, failing, mistaking, publishing,  # noqa: E402, F401
+                   reshaping, transacting, visiting)

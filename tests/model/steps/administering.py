@@ -93,7 +93,7 @@ def delete_group(world: World, topic: Topic, group: str = "billing", undo: bool 
             if topic.was_compacted:
                 world.command("topic", "set", topic.name, "--no-compact")  # as `rejected` advises
                 topic.keep(True, False)
-            set_group(world, topic, group, "--max-length=none")  # as `limit_reached` advises
+            set_group(world, topic, group, max_length="none")  # as `limit_reached` advises
             world.command(*words, refusals=(*MISSING, "not_found"))
             topic.groups[group].ordered = False
     else:
@@ -128,7 +128,7 @@ def delete_and_create(world: World, topic: Topic, undo: bool = False) -> None:
         world.oracle.forget(topic.name)
     else:
         world.oracle.delete(topic.name)
-    if not world.rabbitmq:
+    if world.is_waybill:
         world.note_trash()
     create(world, Topic(topic.name, topic.partitions, topic.kind, topic.arguments, topic.is_exclusive))
 

@@ -105,7 +105,7 @@ def start_from(world: World, oracle: Oracle, restored: list[str]) -> None:
     world.known_trash = set()  # a topic that was deleted later is in use again
     world.note_trash()
     for queue in list(world.oracle.topics.values()):
-        if queue.may_be_missing:
+        if queue.may_be_missing and queue.name not in world.deleted:
             world.declare(queue)
 
 

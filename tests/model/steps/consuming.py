@@ -3,20 +3,21 @@ import contextlib
 import time
 
 from clients import TIMEOUT, Holder, Reading, Refused, amqp, http_api, kafka_api
-from oracle import ACKED, CONFIRMED, KAFKA_GROUP, QUEUE, UNCONFIRMED, UNDECIDED, Finding, Group, Topic
+from oracle import ACKED, CONFIRMED, KAFKA_GROUP, QUEUE, UNCONFIRMED, UNDECIDED, Finding, Group, Topic, is_kafka
 from steps import GROUP, NODE, Choice, Hint, step
 from steps.declaring import COPY_GROUP, note_group, set_group
 from steps.publishing import VIA, publish
 from support.processes import Process
 from world import SILENCE_MAX, World
 
+BROADCAST = "cache"
 OUTCOME = Choice("ack", "ack", reject=["reject", "reject", "requeue"], disconnect=["disconnect"] * 2)
 CONSUMER_GROUP = Hint(**{feature: groups for feature, groups in GROUP.by_feature.items() if feature != "copy"})
 
 
 def protocol_for(topic: Topic, group: str, via: str) -> str:
     """Kafka's clients have a group of their own."""
-    if group == KAFKA_GROUP:
+    if is_kafka(group):
         return "kafka"
     if group == QUEUE and (topic.is_exclusive or topic.kind == "stream" or via == "kafka"):
         return "amqp"
@@ -53,8 +54,8 @@ def read(world: World, topic: Topic, via: str, node: int, reading: Reading, auto
                     holder.connection.close()
 
 
-@step(weight=4, after="publish", group=CONSUMER_GROUP, via=VIA, node=NODE, count=Choice(1, 3, 8, 100), outcome=OUTCOME,
-      auto_commits=Hint(False, kafka=[True]))
+@step(weight=4, after="publish", keeps_mistakes=True, group=CONSUMER_GROUP, via=VIA, node=NODE, count=Choice(1, 3, 8, 100),
+      outcome=OUTCOME, auto_commits=Hint(False, kafka=[True]))
 def consume(world: World, topic: Topic, group: str = "billing", via: str = "native", node: int = 0, count: int = 100,
             outcome: str = "ack", auto_commits: bool = False) -> bool | set[str]:
     """A new group is created by its consumer, where that is certain to reach every partition."""
@@ -111,8 +112,8 @@ def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -
         return False
     reading = Reading(topic.name, f"follower-{next(world.counter)}", count, "ack")
     topic.has_outsiders = True
-    if client != "native" and (world.is_faulty or len(world.cluster.nodes) > 1):
-        topic.unread.excuse(ACKED)  # a new leader cannot know that the first commit skips, and takes it for an ack
+    if client != "native":
+        world.note_start_at_end(topic)
 
     def meanwhile() -> None:
         publish(world, topic, "native" if client == "native" else "kafka", count=count, defaults=True)
@@ -138,7 +139,7 @@ def replay_with_kafka(world: World, topic: Topic) -> bool:
     if topic.kind or world.is_faulty or any(each.state in (UNCONFIRMED, UNDECIDED) for each in topic.messages):
         return False
     name = f"historian-{next(world.counter)}"
-    topic.has_outsiders = True
+    topic.has_outsiders = topic.was_fetched = True
     received: set[int] = set()
     silent_since = time.monotonic()
     while True:
@@ -162,7 +163,7 @@ def broadcast(world: World, topic: Topic) -> bool:
     if topic.name in world.instances or topic.is_exclusive:
         return False
     name = f"web-{next(world.counter)}"
-    command = world.native().command("consume", topic.name, "--group=cache", "--broadcast", f"--instance={name}", timeout=60)
+    command = world.native().command("consume", topic.name, f"--group={BROADCAST}", "--broadcast", f"--instance={name}", timeout=60)
     command.remove("--json")  # only as text does it say that it has subscribed
     instance = Process(name, [*command, "--format=json"], world.work / f"{name}.out")
     instance.launch()
@@ -170,7 +171,7 @@ def broadcast(world: World, topic: Topic) -> bool:
     end = time.monotonic() + TIMEOUT
     while "new" not in instance.log.read_text() and instance.is_running() and time.monotonic() < end:
         time.sleep(0.02)
-    topic.broadcast, topic.has_outsiders = f"cache.{name}", True
+    topic.broadcast, topic.has_outsiders = f"{BROADCAST}.{name}", True
     if "new" in instance.log.read_text():
         topic.groups[topic.broadcast] = Group()
     first = min((each.number for each in topic.messages if each.state in (UNDECIDED, UNCONFIRMED)), default=None)
@@ -182,7 +183,7 @@ def broadcast(world: World, topic: Topic) -> bool:
 MIRROR, MIRROR_GROUP = "mirror", "readers"
 
 
-@step("copy", weight=4, after="publish", own_group=Hint(False, False, True))
+@step("copy", weight=4, after="publish", keeps_mistakes=True, own_group=Hint(False, False, True))
 def copy(world: World, topic: Topic, own_group: bool = False) -> bool:
     """It may stop, as long as it acknowledges nothing that the target lacks. Its own group must claim nothing."""
     own_group &= not topic.kind

@@ -2,16 +2,18 @@
 import dataclasses
 import math
 import time
+from collections.abc import Callable
 from typing import Any
 
 from hypothesis import strategies
 
-from clients import kafka_api
+import settings
+from clients import kafka_admin
 from clients.amqp import EXCHANGE
-from oracle import KAFKA_GROUP, QUEUE, Group, Topic
+from oracle import KAFKA_GROUP, QUEUE, Finding, Group, Topic
 from queue_settings import Policy, Settings
 from steps import GROUP, Choice, Drawn, Hint, step
-from world import MISSING, World
+from world import World
 
 QUEUES = ["jobs", "jobs.failed"]
 COPY_GROUP = "mirroring"
@@ -21,13 +23,16 @@ BYTES = 2_000_000  # two large messages
 def create(world: World, topic: Topic, *options: str) -> None:
     if topic.kind:
         topic.groups[QUEUE] = Group()
+        if world.interface == "definitions" and not topic.is_exclusive:
+            arguments = {f"x-{name}": value for name, value in topic.arguments.items()} | {"x-queue-type": topic.kind}
+            world.insist(lambda: settings.apply(world, {"amqp": {"queues": [{"name": topic.name, "arguments": arguments}]}}), ())
         world.declare(topic)
     else:
-        world.command("topic", "create", topic.name, "--if-not-exists", "--partitions", topic.partitions, *options, refusals=())
+        settings.create_topic(world, topic, *options)
     world.oracle.topics[topic.name] = topic
 
 
-@step("topics", weight=4, partitions=Choice(1, 3), single_replica=Hint(False, False, kill=[True]))
+@step("topics", weight=4, on_kafka=True, partitions=Choice(1, 3), single_replica=Hint(False, False, kill=[True]))
 def create_topic(world: World, name: str, partitions: int = 1, single_replica: bool = False) -> None:
     create(world, Topic(name, partitions), *["--replicas=1", "--allow-single-replica"] * single_replica)
 
@@ -118,14 +123,14 @@ def is_stored(topic: Topic, group: str) -> bool:
     return not topic.is_exclusive and (group != QUEUE or topic.kind in ("classic", "quorum"))
 
 
-def set_group(world: World, topic: Topic, group: str, *options: str) -> bool:
-    """Creates it if need be. @returns false if it cannot have these options"""
-    if not is_stored(topic, group) or options and group in (KAFKA_GROUP, COPY_GROUP):
+def set_group(world: World, topic: Topic, group: str, **values: Any) -> bool:
+    """Creates it if need be. @returns false if it cannot have these settings"""
+    if not is_stored(topic, group) or values and group in (KAFKA_GROUP, COPY_GROUP):
         return False
-    kind = ["--kind=offsets"] * (group == KAFKA_GROUP)
-    if not world.command("group", "set", topic.name, group, *kind, *options, refusals=(*MISSING, "bad_argument")):
+    if not settings.change_group(world, topic, group, {"kind": "offsets"} if group == KAFKA_GROUP else values):
         return False
     note_group(world, topic, group)
+    topic.configured |= {group} if values else set()
     return True
 
 
@@ -142,7 +147,7 @@ def create_group(world: World, topic: Topic, group: str = "billing") -> bool:
 
 @step("filters", weight=3, group=GROUP, tag=Choice("red", "blue", "green", ""))
 def set_filter(world: World, topic: Topic, group: str = "billing", tag: str = "") -> bool:
-    if not set_group(world, topic, group, f"--tag={tag}" if tag else "--no-filter"):
+    if not set_group(world, topic, group, **({"tag": [tag]} if tag else {"filter": ""})):
         return False
     world.apply_settings()
     topic.groups[group].tag = tag
@@ -152,24 +157,70 @@ def set_filter(world: World, topic: Topic, group: str = "billing", tag: str = ""
 @step("limits", "topics", group=GROUP, limit=Choice(2, 8, "none"),
       overflow=Choice("refuse", "dead-letter", "dead-letter", "refuse-and-dead-letter"))
 def limit_group(world: World, topic: Topic, group: str = "billing", limit: int | str = 2, overflow: str = "refuse") -> bool:
-    return set_group(world, topic, group, f"--max-length={limit}", f"--overflow={overflow}") and limit != "none"
+    topic.has_limits = True
+    return set_group(world, topic, group, max_length=limit, overflow=overflow) and limit != "none"
 
 
 @step("priorities", weight=1, group=GROUP, priorities=Choice(9, 9, 0))
 def prioritize_group(world: World, topic: Topic, group: str = "billing", priorities: int = 9) -> bool:
     """A declared queue has its argument instead."""
-    return group != QUEUE and set_group(world, topic, group, f"--priorities={priorities}") and priorities > 0
+    return group != QUEUE and set_group(world, topic, group, priorities=priorities) and priorities > 0
 
 
 @step("group_settings", weight=3, group=GROUP,
-      option=Choice("--ordered", "--ordered", "--unordered", "--attempts=1", "--attempts=2", "--single-active", "--lease=1s"))
-def change_group(world: World, topic: Topic, group: str = "billing", option: str = "--ordered") -> bool:
-    if not set_group(world, topic, group, option):
+      setting=Choice(("ordered", True), ("ordered", True), ("ordered", False), ("attempts", 1), ("attempts", 2),
+                     ("single_active", True), ("lease", 1000)))
+def change_group(world: World, topic: Topic, group: str = "billing", setting: tuple[str, Any] = ("ordered", True)) -> bool:
+    name, value = setting
+    if not set_group(world, topic, group, **{name: value}):
         return False
     changed = topic.groups[group]
-    changed.is_fragile |= option.startswith("--attempts")
-    if option.endswith("ordered"):
-        changed.ordered, changed.last_of_lane = option == "--ordered" and group != QUEUE, {}  # a policy resets a queue's
+    changed.is_fragile |= name == "attempts"
+    if name == "ordered":
+        changed.ordered, changed.last_of_lane = value and group != QUEUE, {}  # a policy resets a queue's
+    return True
+
+
+def rows_of(owner: str, is_wanted: Callable[[settings.Row], bool]) -> Any:
+    return strategies.sampled_from([(name, value) for (of, name), row in settings.ROWS.items() if of == owner and is_wanted(row)
+                                    for value in row.values()])
+
+
+def topic_rows(features: set[str]) -> Any:
+    """Three of four are about retention. Kafka knows only the rows without a name of Waybill's."""
+    def rows(is_common: bool) -> Any:
+        return rows_of("topic", lambda row: row.is_about_retention() == is_common and not (row.name and "only_kafka" in features))
+    return strategies.sampled_from([True, True, True, False]).flatmap(rows)
+
+
+@step("settings", "topics", weight=8, on_kafka=True, setting=Drawn(topic_rows))
+def set_row(world: World, topic: Topic, setting: tuple[str, Any]) -> bool:
+    """The oracle promises nothing for it, and leaves its effect to the twin."""
+    name, value = setting
+    if world.doubts_settings():
+        return False
+    topic.was_compacted |= "compact" in f"{name} {value}"
+    world.note_dead_letters(topic)
+    topic.keep(False, False)
+    if is_accepted := settings.change_topic(world, topic, {name: value}, settings.INVALID):
+        world.configs.add((topic.name, name))
+    return is_accepted
+
+
+@step("settings", "topics", weight=2, group=GROUP, setting=Drawn(lambda _: rows_of("group", lambda _: True)))
+def try_group_row(world: World, topic: Topic, setting: tuple[str, Any], group: str = "billing") -> bool:
+    """It must change, and change back. Many values would stall the group if they stayed."""
+    name, value = setting
+    if not set_group(world, topic, group):
+        return False
+    before = settings.exported(world, topic.name, group)
+    if not set_group(world, topic, group, **{name: value}):
+        return False
+    usual = {"flag": False, "int64": "none", "size": "none"}.get(settings.ROWS["group", name].type, 0)
+    set_group(world, topic, group, **{name: before.get(name, usual)})
+    if (after := settings.exported(world, topic.name, group)) != before:
+        raise Finding("unlike settings", f"{name} was set and reversed through {world.interface}: {before} became {after}")
+    topic.groups[group].last_of_lane.clear()
     return True
 
 
@@ -181,28 +232,29 @@ def set_keep(world: World, topic: Topic, how: str = "--keep=1h") -> bool:
         return False
     if topic.was_compacted and world.doubts_settings():
         return False
-    if not world.command("topic", "set", topic.name, "--retain-age=0", *[how] * how.startswith("--")):
+    keep = {"--keep=1h": {"keep": settings.HOUR}, "--keep=0": {"keep": 0}}.get(how, {})
+    if not settings.change_topic(world, topic, {"retain_age": 0, **keep}):
         return False
     world.apply_settings()
     topic.retain_age = math.inf
     if not how.startswith("--"):
         topic.was_compacted |= "compact" in how
-        world.insist(lambda: kafka_api.alter_topic(world.address("kafka"), topic.name, dict([how.split("=")])))
+        world.insist(lambda: kafka_admin.replace(world.address("kafka"), topic.name, dict([how.split("=")])))
         world.meet("kafka", topic.name)
     world.note_dead_letters(topic)
     topic.keep(how in ("--keep=1h", "retention.ms=-1"), topic.is_compacted if how.startswith("--") else "compact" in how)
     return topic.keeps
 
 
-@step("history", weight=2, most=3, period=Hint("0", "0", "1h", "default"))
-def set_history(world: World, topic: Topic, period: str = "0") -> bool:
+@step("history", weight=2, most=3, period=Hint(0, 0, settings.HOUR, "default"))
+def set_history(world: World, topic: Topic, period: int | str = 0) -> bool:
     if topic.kind or world.doubts_settings():
         return False
-    if period != "0" and not topic.has_history:
+    if period and not topic.has_history:
         world.heal()  # a leader that has not heard of it would let settled messages go
-    if not world.command("topic", "set", topic.name, f"--history={period}"):
+    if not settings.change_topic(world, topic, {"history": period}):
         return False
-    topic.set_history(period != "0")
+    topic.set_history(bool(period))
     return True
 
 
@@ -214,7 +266,7 @@ def set_retention(world: World, topic: Topic, age: int = 1) -> bool:
         return age > 0
     if topic.was_compacted and world.doubts_settings():
         return False
-    if topic.is_exclusive or not world.command("topic", "set", topic.name, f"--retain-age={age}", *["--keep=0"] * (age > 0)):
+    if topic.is_exclusive or not settings.change_topic(world, topic, {"retain_age": age * 1000, **({"keep": 0} if age else {})}):
         return False
     world.apply_settings()
     topic.retain_age = age or math.inf

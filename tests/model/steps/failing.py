@@ -1,14 +1,18 @@
 """Steps that change the cluster or break it. A fault lasts until the next one, or until a request needs the cluster whole."""
 import contextlib
+import time
 
 from clients import Refused
-from oracle import Topic
+from oracle import UNCONFIRMED, Topic
 from steps import Choice, step
+from steps.publishing import publish
 from support.zookeeper import ZOOKEEPER
-from world import World
+from world import DISK_FREE_MIN, World
 
 WHOM = Choice("leader", "leader", "follower")
 MOVE_TIMEOUT = 30  # seconds
+JUMP = 300  # seconds; less than any period that is meant to outlast a run
+NOTICE = 1.5  # seconds in which a node notices its disk
 
 
 def is_cluster(world: World) -> bool:
@@ -53,13 +57,14 @@ def start_nodes(world: World) -> None:
     world.cluster.start()
 
 
-@step("cut_off", most=2, whom=WHOM)
-def cut_off(world: World, topic: Topic, whom: str = "leader") -> bool:
+@step("cut_off", most=2, whom=WHOM, lost=Choice("all", "zookeeper", "peers"))
+def cut_off(world: World, topic: Topic, whom: str = "leader", lost: str = "all") -> bool:
     if not is_cluster(world):
         return False
     node, _ = pick(world, topic, whom)
     world.disturb()
-    world.cluster.cut_off(node)
+    peers = [each for each in world.cluster.nodes if each != node]
+    world.cluster.network.cut(node, [ZOOKEEPER] * (lost != "peers") + peers * (lost != "zookeeper"), ["in", "out"])
     meet_all(world, "cut_off")
     return True
 
@@ -68,6 +73,59 @@ def cut_off(world: World, topic: Topic, whom: str = "leader") -> bool:
 def reconnect(world: World) -> None:
     for name in world.cluster.nodes:
         world.cluster.heal(name)
+
+
+@step("short_disk", weight=4, most=2, whom=WHOM, free=Choice(1.5, 1.5, 0.5))
+def shorten_disk(world: World, topic: Topic, whom: str = "leader", free: float = 1.5) -> None:
+    """`free` is in units of the minimum. Below 2 the node looks for space, and below 1 it refuses messages."""
+    node, _ = pick(world, topic, whom)
+    world.disturb()
+    used = 0
+    for file in world.cluster.data(node).rglob("*"):
+        with contextlib.suppress(FileNotFoundError):
+            used += file.stat().st_blocks * 512
+    world.cluster.limit_disk(node, used + int(free * DISK_FREE_MIN))
+    time.sleep(NOTICE)
+    meet_all(world, "short_disk")
+
+
+@step("clock", weight=4, most=2, whom=WHOM, seconds=Choice(JUMP, -JUMP))
+def jump(world: World, topic: Topic, whom: str = "leader", seconds: int = JUMP) -> None:
+    """The clock returns when the fault ends. Either the jump or the return ages the messages."""
+    node, _ = pick(world, topic, whom)
+    world.disturb()
+    world.clock_error = JUMP
+    world.has_jumped = True
+    world.cluster.shift_clock(node, seconds)
+    meet_all(world, "clock")
+
+
+@step("forced_leader", weight=3, after="publish", most=1)
+def force_leader(world: World, topic: Topic) -> bool:
+    """The forced replica lacks only the last messages, so all earlier ones must survive, and all later ones."""
+    node, _ = pick(world, topic, "follower")
+    if not is_replicated(world) or topic.name in world.deleted:
+        return False
+    world.disturb(*world.cluster.nodes)
+    world.cluster.stop(node)
+    known = len(topic.messages)
+    for key in "abc":
+        publish(world, topic, "http", key=key)
+    for message in topic.messages[known:]:
+        message.state = UNCONFIRMED
+    others = [each for each in world.cluster.nodes if each != node]
+    world.cluster.stop(others[0])
+    world.cluster.stop(others[1])
+    world.cluster.start(node)
+    is_forced = False
+    with contextlib.suppress(Refused):
+        for partition in range(topic.partitions):
+            is_forced |= world.native().run("partition", "force-leader", topic.name, partition, node,
+                                            "--yes-lose-data").returncode == 0
+    topic.replay()
+    world.was_forced |= is_forced
+    world.heal()
+    return is_forced
 
 
 @step("move", weight=3)

@@ -12,7 +12,8 @@ LARGE = 900_000  # bytes; Kafka's clients send at most a million
 VIA = Hint(native=["native"], amqp=["amqp"], http=["http"], kafka=["kafka"])
 
 
-@step(weight=7, via=VIA, node=NODE, count=Choice(1, 3, 3, 8, 8, 20), key=Choice("", "a", "b"),
+@step(weight=7, keeps_mistakes=True, on_kafka=True, via=VIA, node=NODE,
+      count=Choice(1, 3, 3, 8, 8, 20), key=Choice("", "a", "b"),
       tag=Hint("", filters=["red", "blue"] * 2), priority=Choice(0, priorities=[1, 5]), delay=Choice(0, delays=[0.3, 1]),
       ttl=Choice(0, 0, expiry=[0.3, 1, 3600]), large=Choice(False, large=[True] * 2),
       prepare=Choice(False, half_messages=[True]), defaults=Hint(False, defaults=[True]))
@@ -22,10 +23,12 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
     """What the protocol cannot express goes over HTTP."""
     if prepare:
         delay = ttl = 0
+    delay *= not world.clock_error  # a node that is ahead would make it that much longer
     ttl += delay if ttl else 0
+    key = key or "c" * (via == "kafka" and topic.was_compacted)
     if topic.is_exclusive:
         via, delay, prepare = "amqp", 0, False
-    elif via in ("amqp", "kafka") and (delay or prepare) or via == "kafka" and (ttl or topic.was_compacted and not key):
+    elif via in ("amqp", "kafka") and (delay or prepare) or via == "kafka" and ttl:
         via = "http"
     now = time.time()
     is_retried = via == "kafka" and defaults
@@ -49,7 +52,7 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
     return {feature for feature, value in used.items() if not value}
 
 
-@step("queues", weight=2, node=NODE)
+@step("queues", weight=2, keeps_mistakes=True, node=NODE)
 def bind_and_publish(world: World, topic: Topic, node: int = 0) -> bool:
     """At two nodes. Another queue takes the message too, so the publisher's node has no reason to doubt its routes."""
     if not topic.kind or topic.is_exclusive or world.oracle.policies:  # a policy could forward from the other queue
@@ -91,6 +94,7 @@ def decide(world: World, topic: Topic, outcome: str = "commit", count: int = 100
     return bool(messages)
 
 
-@step(weight=1, after="publish", most=2, seconds=Hint(0.1, delays=[1], expiry=[1.3], retention=[2], policies=[1.5], streams=[2]))
-def wait(_: World, seconds: float = 1) -> None:
-    time.sleep(seconds)
+@step(weight=1, after="publish", most=2, keeps_mistakes=True,
+      seconds=Hint(0.1, delays=[1], expiry=[1.3], retention=[2], policies=[1.5], streams=[2]))
+def wait(world: World, seconds: float = 1) -> None:
+    time.sleep(0 if world.original else seconds)

@@ -1,0 +1,232 @@
+"""Mistakes and their undo. Only the original suffers them, and the oracle gives no excuse for them.
+
+A mistake lasts while there is traffic, a fault or another mistake. Any other step first undoes all.
+"""
+import datetime
+import shutil
+import time
+from collections.abc import Callable
+
+import settings
+from clients import Refused
+from oracle import CONFIRMED, DEAD, QUEUE, RETENTION, UNDECIDED, Finding, Topic, is_kafka
+from steps import GROUP, Choice, Drawn, Hint, step
+from steps.administering import knows, on_channel
+from steps.backing_up import CLOCK_MARGIN, TIMEOUT, lose_everything, start_from, take_over, update_standby
+from steps.declaring import set_group, topic_rows
+from steps.transacting import end_transaction
+from world import MISSING, World
+
+EXPIRY = 2  # seconds
+RESTORES_MAX = 4  # one call restores the items of one rank
+NOTHING_LEFT = (*MISSING, "not_found", "failed", "rejected")  # if something is missing, the drain shows it
+
+
+def begin(world: World, topic: Topic) -> bool:
+    """Both twins stop their clients. @returns whether to make the mistake. A limit would discard what comes back."""
+    end_transaction(world)
+    world.stop_clients(topic)
+    has_limit = topic.has_limits or any(key.startswith("max-length") for key in world.oracle.settings(topic))
+    return not (world.is_reference or topic.is_exclusive or topic.may_be_missing or has_limit or topic.kind == "stream")
+
+
+def undo_later(world: World, topic: Topic, action: Callable[[], object]) -> bool:
+    topic.replay(from_trash=True)
+    world.mistakes.append((topic.name, action))
+    return True
+
+
+@step("mistakes", weight=2, after="publish", assists=True, keeps_mistakes=True, oldest=Choice(True, False))
+def undo(world: World, oldest: bool = False) -> None:
+    """A deleted topic comes back first."""
+    if world.mistakes:
+        name, action = world.mistakes.pop(0 if oldest and not world.deleted else -1)
+        if name in world.oracle.topics:
+            action()
+            world.oracle.topics[name].replay(from_trash=True)
+            world.oracle.disturb()
+        world.last_undo = next(world.counter)
+
+
+def undo_all(world: World) -> None:
+    while world.mistakes:
+        undo(world)
+
+
+def restore(world: World, topic: str, *groups: str) -> None:
+    for group in groups:
+        for _ in range(RESTORES_MAX):
+            if not world.command("trash", "restore", topic, "--group", group, refusals=NOTHING_LEFT):
+                break
+
+
+def choose(world: World, topic: Topic, group: str) -> bool:
+    """Both twins get the group."""
+    if group not in topic.groups:
+        undo_all(world)
+        set_group(world, topic, group)
+    return begin(world, topic) and knows(topic, group)
+
+
+@step("mistakes", weight=2, after="publish", keeps_mistakes=True, group=GROUP, all_groups=Hint(False, False, True))
+def purge_by_mistake(world: World, topic: Topic, group: str = "billing", all_groups: bool = False) -> bool:
+    if not choose(world, topic, group):
+        return False
+    groups = list(topic.groups) if all_groups else [group]
+    world.command("topic", "purge", topic.name, "--yes", *["--group", group] * (not all_groups))
+    return undo_later(world, topic, lambda: restore(world, topic.name, *groups))
+
+
+@step("mistakes", weight=1, after="publish", keeps_mistakes=True, group=GROUP, seeks_back=Choice(True, False))
+def skip_by_mistake(world: World, topic: Topic, group: str = "billing", seeks_back: bool = True) -> bool:
+    def seek(to: str) -> bool:
+        return world.command("group", "seek", topic.name, group, to, "--yes")
+
+    return choose(world, topic, group) and not world.mistakes and seek("latest") and undo_later(
+        world, topic, lambda: seek("earliest") if seeks_back and len(world.mistakes) == 0 else restore(world, topic.name, group))
+
+
+@step("mistakes", weight=5, after="publish", keeps_mistakes=True, group=GROUP, expires=Choice(False, False, True))
+def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", expires: bool = False) -> bool:
+    """It is deleted, or expires. Without history, what other groups settle meanwhile cannot come back."""
+    if not choose(world, topic, group) or group == QUEUE or expires and is_kafka(group):
+        return False
+    topic.groups[group].excuse(DEAD, world.dead_letters(topic, group))
+    if expires:
+        settings.change_group(world, topic, group, {"expires": EXPIRY * 1000})
+        time.sleep(EXPIRY + 1.5)
+    else:
+        world.command("group", "delete", topic.name, group, "--yes")
+
+    def bring_back() -> None:
+        restore(world, topic.name, group)
+        if expires:
+            settings.change_group(world, topic, group, {"expires": 0})
+            restore(world, topic.name, group)
+
+    undo_later(world, topic, bring_back)
+    if topic.kind or not topic.has_history:
+        undo(world)
+    return True
+
+
+@step("mistakes", weight=3, after="publish", keeps_mistakes=True)
+def delete_by_mistake(world: World, topic: Topic) -> bool:
+    """An empty queue is not kept."""
+    is_kept = not topic.kind or any(each.is_open() and not each.may_be_gone and each.message.expires_at > time.time() + 60
+                                    for each in topic.groups[QUEUE].debts.values())
+    if not begin(world, topic) or not is_kept:
+        return False
+    world.deleted.add(topic.name)
+    if topic.kind:
+        on_channel(world, topic, "queue_delete")
+    else:
+        world.command("topic", "delete", topic.name, "--yes")
+
+    def bring_back() -> None:
+        world.heal()
+        if not world.command("trash", "restore", topic.name, refusals=(*MISSING, "not_found")) and not world.was_repeated:
+            raise Finding("not in the trash", f"the deleted topic {topic.name}")
+        world.deleted.remove(topic.name)
+    return undo_later(world, topic, bring_back)
+
+
+@step("mistakes", "topics", weight=2, after="publish", keeps_mistakes=True)
+def age_by_mistake(world: World, topic: Topic) -> bool:
+    """A maximum age removes settled and undecided messages for good, and old values of a table cannot be appended."""
+    if not begin(world, topic) or topic.was_compacted or world.doubts_settings() or not topic.groups or any(
+            each.state == UNDECIDED for each in topic.messages):
+        return False
+    before = settings.exported(world, topic.name)
+    if before["keep"] != "0ms" or not settings.change_topic(world, topic, {"retain_age": 1000}, settings.INVALID):
+        return False
+    for name, group in topic.groups.items():
+        group.excuse(DEAD, world.dead_letters(topic, name))
+    time.sleep(2)
+    settings.change_topic(world, topic, {"retain_age": before["retain_age"]})
+    for group in topic.unread, topic.kept, topic.history:
+        group.excuse(RETENTION)
+    for group in list(topic.groups):
+        undo_later(world, topic, lambda group=group: restore(world, topic.name, group))  # type: ignore[misc]
+    return True
+
+
+@step("mistakes", "topics", weight=3, keeps_mistakes=True, setting=Drawn(topic_rows))
+def set_by_mistake(world: World, topic: Topic, setting: tuple[str, object]) -> bool:
+    """Kafka's settings stand for several of Waybill's, so their reversal sets back all that has changed."""
+    name, value = setting
+    row = settings.ROWS["topic", name]
+    if not begin(world, topic) or world.doubts_settings() or value in (0, False):
+        return False
+    before = settings.exported(world, topic.name)
+    if not settings.change_topic(world, topic, {name: value}, settings.INVALID):
+        return False
+    world.keeps_more = True
+    topic.was_compacted |= "compact" in f"{name} {value}"
+    changed = {key for key, now in settings.exported(world, topic.name).items() if now != before.get(key)} & before.keys()
+
+    def reverse() -> None:
+        usual = "default" if row.takes_default else False if row.type == "flag" else 0
+        former = before.get(name, usual) if row.name else before.get("kafka_configs", {}).get(name, "")
+        for values in {name: former}, {key: before[key] for key in changed - {"kafka_configs"} if not row.name}:
+            if values:
+                settings.change_topic(world, topic, values, settings.INVALID)
+    return undo_later(world, topic, reverse)
+
+
+def leave_site(world: World) -> bool:
+    """The steps of the features `backup` and `takeover` move both twins, and would lose track."""
+    end_transaction(world)
+    for topic in list(world.oracle.topics.values()):
+        world.stop_clients(topic)
+    return not (world.is_reference or world.history or world.standbys or world.owner)
+
+
+@step("mistakes", weight=2, after="publish", most=2, keeps_mistakes=True)
+def switch_sites(world: World) -> bool:
+    """As planned."""
+    if not leave_site(world):
+        return False
+    world.heal()
+    for node in range(len(world.cluster.nodes)):
+        update_standby(world, node)
+    take_over(world)
+    world.last_undo = next(world.counter)
+    return True
+
+
+@step("mistakes", weight=2, most=2, assists=True, keeps_mistakes=True)
+def back_up_nightly(world: World) -> None:
+    if not world.is_reference:
+        world.insist(lambda: world.native().call("backup", "run", world.work / "nightly", timeout=TIMEOUT), ())
+
+
+@step("mistakes", weight=2, after="publish", most=1, keeps_mistakes=True, deletes=Choice(True, False))
+def recover(world: World, topic: Topic, deletes: bool = False) -> bool:
+    """From the nightly backup. With `deletes`, that undoes the deletion of a topic, by a restore to the moment before."""
+    if not leave_site(world):
+        return False
+    world.heal()
+    if not (world.work / "nightly").exists():
+        back_up_nightly(world)
+    until = []
+    if deletes and not (topic.kind or world.has_jumped) and any(each.state == CONFIRMED for each in topic.messages):
+        time.sleep(CLOCK_MARGIN)
+        until = ["--until", datetime.datetime.now(datetime.timezone.utc).isoformat(timespec="milliseconds")]
+        time.sleep(CLOCK_MARGIN)
+        world.command("topic", "delete", topic.name, "--yes")
+        world.deleted.add(topic.name)
+    back_up_nightly(world)
+    lose_everything(world)
+    world.deleted.discard(topic.name)
+    try:
+        restored = world.native().run("restore", world.work / "nightly", "--into", world.cluster.data("1"), *until)
+    except Refused as refused:
+        raise Finding("refused with timed_out", str(refused)) from None
+    if restored.returncode != 0:
+        raise Finding("not restored", restored.stderr)
+    world.keeps_more |= "deletes least" in restored.stdout + restored.stderr
+    shutil.rmtree(world.work / "nightly")
+    start_from(world, world.oracle, ["1"])
+    world.last_undo = next(world.counter)
+    return True
