@@ -171,6 +171,14 @@ def move_to_new_replicas(cluster: Cluster, topic: str) -> None:
         cluster.await_in_sync()
 
 
+def await_preferred_leaders(cluster: Cluster) -> None:
+    """Ten seconds after a node's return, its partitions are handed back. A hand-over may repeat what is being restored or
+    acknowledged, and this test counts on each message once."""
+    def others() -> list[Any]:
+        return [each for each in cluster.await_in_sync().values() if each["leader"] != each["replicas"][0]]
+    until("every partition has its preferred leader", lambda: not others(), details=others)
+
+
 def main() -> None:
     os.environ["WAYBILLD_PARTITIONS_RETENTION_INTERVAL"] = "200ms"
     with a_cluster(parse_bin(__doc__)) as cluster:
@@ -191,6 +199,7 @@ def main() -> None:
         cluster.await_in_sync()
         move_to_new_replicas(cluster, "purge")
         move_to_new_replicas(cluster, "letters")
+        await_preferred_leaders(cluster)
         for each in discards:
             cluster.call("trash", "restore", each.name, *each.scope, *each.options)
             got = each.read()
