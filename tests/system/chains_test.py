@@ -68,7 +68,12 @@ class Watched:
         return str(self.waybill.call("user", "add", user, "--look", "*", "--url", f"localhost:{self.port}").strip())
 
     def accepts(self, url: str) -> bool:
-        return bool(try_run(self.waybill.program, "--tls", "topic", "list", env=os.environ | {"WAYBILL_URL": url})[0] == 0)
+        """Any other failure than a refused certificate ends the test, and shows what both sides have said."""
+        status, said = try_run(self.waybill.program, "--tls", "topic", "list", env=os.environ | {"WAYBILL_URL": url})
+        if status != 0:
+            say(said.strip())
+            must("only a certificate is refused", "certificate" in said, pathlib.Path("node.log").read_text()[-2000:])
+        return bool(status == 0)
 
 
 def files_that_peers_would_refuse_are_not_taken(w: Watched) -> None:
