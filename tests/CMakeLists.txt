@@ -54,7 +54,8 @@ function(waybill_label test)
     set_tests_properties(${test} PROPERTIES COST 100)
   endif()
   set_tests_properties(${test} PROPERTIES TIMEOUT ${T_TIMEOUT} LABELS "${T_LABELS}"
-                       SKIP_REGULAR_EXPRESSION SKIPPED RUN_SERIAL "${T_SERIAL}")
+                       SKIP_REGULAR_EXPRESSION SKIPPED RUN_SERIAL "${T_SERIAL}"
+                       ENVIRONMENT_MODIFICATION WAYBILL_TEST_SEED=set:${WAYBILL_TEST_SEED})
   set_property(GLOBAL APPEND PROPERTY WAYBILL_ALL_TESTS ${test})
 endfunction()
 

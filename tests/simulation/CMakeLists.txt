@@ -25,6 +25,7 @@ waybill_test(simulated_backup_test SOURCES backup_test.cpp LIBRARIES waybill_sim
 waybill_program_test(simulate_command COMMAND waybill-simulate --seed ${WAYBILL_TEST_SEED} --histories 200
                      PROGRAMS waybill-simulate)
 
+math(EXPR later_seed "${WAYBILL_TEST_SEED} + 999") # behind the histories of the Catch2 tests
 add_library(waybill_history_program STATIC history_program.cpp)
 target_link_libraries(waybill_history_program PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
 target_compile_options(waybill_history_program PRIVATE ${WAYBILL_UNOPTIMISED})
@@ -38,7 +39,7 @@ add_executable(waybill-simulate-transactions transaction_main.cpp)
 target_link_libraries(waybill-simulate-transactions PRIVATE waybill_transaction_simulation waybill_history_program)
 waybill_link_hot_first(waybill-simulate-transactions waybill_nouns waybill_rules)
 waybill_program_test(simulate_transactions_command PROGRAMS waybill-simulate-transactions
-                     COMMAND waybill-simulate-transactions --seed 1000 --histories 100)
+                     COMMAND waybill-simulate-transactions --seed ${later_seed} --histories 100)
 
 add_library(waybill_topic_simulation STATIC topic_clients.cpp topic_history.cpp topic_leader.cpp topic_world.cpp)
 target_link_libraries(waybill_topic_simulation PUBLIC waybill_transaction_simulation)
@@ -47,7 +48,7 @@ add_executable(waybill-simulate-topics topic_main.cpp)
 target_link_libraries(waybill-simulate-topics PRIVATE waybill_topic_simulation waybill_history_program)
 waybill_link_hot_first(waybill-simulate-topics waybill_nouns waybill_rules)
 waybill_program_test(simulate_topics_command PROGRAMS waybill-simulate-topics
-                     COMMAND waybill-simulate-topics --seed 1000 --histories 100)
+                     COMMAND waybill-simulate-topics --seed ${later_seed} --histories 100)
 
 # The metadata has a world of its own: its histories need no partitions.
 add_library(waybill_metadata_simulation STATIC metadata_clients.cpp metadata_history.cpp metadata_trash.cpp
@@ -60,7 +61,7 @@ target_link_libraries(waybill-simulate-metadata PRIVATE waybill_metadata_simulat
 target_compile_options(waybill-simulate-metadata PRIVATE ${WAYBILL_UNOPTIMISED})
 waybill_test(metadata_test SOURCES metadata_history_test.cpp metadata_stories_test.cpp lease_stories_test.cpp
              LIBRARIES waybill_metadata_simulation)
-waybill_program_test(simulate_metadata_command COMMAND waybill-simulate-metadata --seed 1000 --histories 100
+waybill_program_test(simulate_metadata_command COMMAND waybill-simulate-metadata --seed ${later_seed} --histories 100
                      PROGRAMS waybill-simulate-metadata)
 
 waybill_test(relay_test OPTIMISED SOURCES relay_test.cpp relay_pace_test.cpp relay_process.cpp relay_world.cpp

@@ -27,7 +27,7 @@ std::string news_of(outbox_alarms& alarms, const relaying::tally& rows) {
 
 TEST_CASE("whatever happens to relays, each row arrives once and in order, or is held") {
   coverage met;
-  for (std::uint64_t seed = 0; seed < histories(); ++seed) {
+  for (std::uint64_t seed = Catch::rngSeed(); seed < Catch::rngSeed() + histories(); ++seed) {
     CAPTURE(seed);
     REQUIRE(run_history(seed, mistake::none, met) == "");
   }

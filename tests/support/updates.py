@@ -1,20 +1,20 @@
 """Random updates of a table through Kafka's protocol, with tombstones and aborted transactions."""
 import contextlib
-import random
 import time
 
 import confluent_kafka  # type: ignore[import]
 
 from support.checks import TIMEOUT, must, say
 from support.kafka_brokers import consumer
+from support.seeds import seeded_random
 
 VALUE_BYTES = 1024
 Table = dict[bytes, bytes]
 
 
 def write_updates(address: str, topic: str, updates: int, keys: int) -> Table:
-    """The same ones each time, to partition 0. A tenth of the keys is written only once. @returns the right table"""
-    chance = random.Random(1)
+    """The same ones for the same seed, to partition 0. A tenth of the keys is written only once. @returns the right table"""
+    chance = seeded_random()
     noise = chance.randbytes(1 << 25)  # so that the values do not compress
     producer = confluent_kafka.Producer({"bootstrap.servers": address, "transactional.id": topic, "log_level": 0})
     producer.list_topics(topic, timeout=TIMEOUT)

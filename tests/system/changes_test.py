@@ -8,7 +8,6 @@ import collections
 import concurrent.futures
 import contextlib
 import itertools
-import random
 import re
 import sys
 import threading
@@ -22,6 +21,7 @@ from support.checks import must, say, until
 from support.cluster import Cluster, work_folder
 from support.network import Namespaces
 from support.programs import ask_http, in_one_line
+from support.seeds import seeded_random
 from support.zookeeper import ZOOKEEPER
 
 NODES = "123"
@@ -47,7 +47,7 @@ class Client:
 
     def __init__(self, cluster, number):
         self.cluster, self.queue = cluster, f"billing-{number}"
-        self.random = random.Random(number)
+        self.random = seeded_random(number)
         self.numbers = itertools.count()
         self.channels = {}
         self.confirmed = set()

@@ -78,7 +78,7 @@ TEST_CASE("a dropped tail does not come back when a sealed generation's file los
 }
 
 TEST_CASE("a tail is dropped again and again", "[store][truncate]") {
-  const auto seed = GENERATE(11u, 12u, 13u);
+  const auto seed = Catch::rngSeed() + GENERATE(10U, 11U, 12U);
   INFO("seed " << seed);
   std::mt19937 random{seed};
   test::store_fixture store;
