@@ -1,27 +1,29 @@
 // Random histories of the metadata keep their promises, and find each planted mistake.
 #include "metadata_history.hpp"
+#include "tests/simulation/search_length.hpp"
 
 #include <catch2/catch.hpp>
 
 using namespace waybill::simulation;
 
 TEST_CASE("every confirmed change of the metadata holds, whatever ZooKeeper and the nodes lose") {
-  std::map<std::string, std::uint64_t> seen;
-  for (std::uint64_t seed = Catch::rngSeed(); seed < Catch::rngSeed() + 500; ++seed) {
+  const event_counts wanted{{"ZooKeeper is emptied", 50},
+                            {"ZooKeeper is rolled back", 50},
+                            {"a node is wiped", 50},
+                            {"a node is added", 50},
+                            {"a node is removed", 50},
+                            {"a node without ZooKeeper has a change", 50},
+                            {"a node has no lease", 50},
+                            {"ZooKeeper is down for all", 50},
+                            {"a topic is restored", 20},
+                            {"a deleted topic is evicted", 20},
+                            {"a node in doubt keeps its trash", 20}};
+  search_for_events(500, wanted, [](std::uint64_t seed) {
     const auto found = run_metadata_history(seed, metadata_mistake::none);
     INFO("waybill-simulate-metadata --trace --seed " << seed);
     REQUIRE(found.broken.value_or("").empty());
-    for (const auto& [name, times] : found.sightings)
-      seen[name] += times;
-  }
-  for (const auto* const fault :
-       {"ZooKeeper is emptied", "ZooKeeper is rolled back", "a node is wiped", "a node is added",
-        "a node is removed", "a node without ZooKeeper has a change", "a node has no lease",
-        "ZooKeeper is down for all"})
-    CHECK(seen[fault] >= 50);
-  for (const auto* const step :
-       {"a topic is restored", "a deleted topic is evicted", "a node in doubt keeps its trash"})
-    CHECK(seen[step] >= 20);
+    return found.sightings;
+  });
 }
 
 TEST_CASE("rare histories of the metadata keep their promises") {

@@ -1,4 +1,5 @@
 // Random histories of growth and compaction keep their promises, and find each planted mistake.
+#include "tests/simulation/search_length.hpp"
 #include "tests/simulation/topic_history.hpp"
 
 #include <catch2/catch.hpp>
@@ -6,19 +7,21 @@
 using namespace waybill::simulation;
 
 TEST_CASE("a topic keeps its order and its table while it grows and is compacted") {
-  std::map<std::string, std::uint64_t> seen;
-  for (std::uint64_t seed = Catch::rngSeed(); seed < Catch::rngSeed() + 600ULL; ++seed) {
+  const event_counts wanted{{"births", 10},
+                            {"batches routed anew", 10},
+                            {"closed gates", 10},
+                            {"pairs in order across partitions", 10},
+                            {"passes", 10},
+                            {"void pieces", 10},
+                            {"tables without a tombstone", 10},
+                            {"counts raised by a log", 10},
+                            {"restored twins", 10}};
+  search_for_events(600, wanted, [](std::uint64_t seed) {
     INFO("waybill-simulate-topics --trace --seed " << seed);
     const auto found = run_topic_history(seed, topic_mistake::none);
     REQUIRE(found.broken.value_or("nothing") == "nothing");
-    for (const auto& [name, times] : found.sightings)
-      seen[name] += times;
-  }
-  for (const auto* const event :
-       {"births", "batches routed anew", "closed gates", "pairs in order across partitions",
-        "passes", "void pieces", "tables without a tombstone", "counts raised by a log",
-        "restored twins"})
-    CHECK(seen[event] >= 10);
+    return found.sightings;
+  });
 }
 
 TEST_CASE("a mistake in any rule of growth or compaction breaks a promise") {

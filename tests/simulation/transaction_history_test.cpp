@@ -1,4 +1,5 @@
 // Random histories of transactions keep their promises, and find each planted mistake.
+#include "tests/simulation/search_length.hpp"
 #include "transaction_history.hpp"
 
 #include <catch2/catch.hpp>
@@ -6,18 +7,19 @@
 using namespace waybill::simulation;
 
 TEST_CASE("transactions are atomic through failovers, late calls and restores") {
-  std::map<std::string, std::uint64_t> seen;
-  for (std::uint64_t seed = Catch::rngSeed(); seed < Catch::rngSeed() + 500ULL; ++seed) {
+  const event_counts wanted{{"commits, native", 50},
+                            {"commits, Kafka", 50},
+                            {"timeouts", 50},
+                            {"check-backs", 50},
+                            {"failovers that lose entries", 50},
+                            {"restores amid transactions", 50},
+                            {"producers that go on after a timeout", 10}};
+  search_for_events(500, wanted, [](std::uint64_t seed) {
     INFO("waybill-simulate-transactions --trace --seed " << seed);
     const auto found = run_transaction_history(seed, transaction_mistake::none);
     REQUIRE(found.broken.value_or("nothing") == "nothing");
-    for (const auto& [name, times] : found.sightings)
-      seen[name] += times;
-  }
-  for (const auto* const event : {"commits, native", "commits, Kafka", "timeouts", "check-backs",
-                                  "failovers that lose entries", "restores amid transactions"})
-    CHECK(seen[event] >= 50);
-  CHECK(seen["producers that go on after a timeout"] >= 10);
+    return found.sightings;
+  });
 }
 
 TEST_CASE("a mistake in any rule of transactions breaks a promise") {
