@@ -17,7 +17,7 @@ from confluent_kafka.admin import AdminClient, ConfigResource, NewTopic  # type:
 sys.dont_write_bytecode = True
 from support.checks import TIMEOUT, must, until  # noqa: E402
 from support.kafka_brokers import (consumer, create_topic, kafka_node, produce, read_partition, refusal, run_cases,  # noqa: E402
-                                   values_of, watermarks)
+                                   take, take_and_commit, values_of, watermarks)
 from support.programs import Node, parse_bin  # noqa: E402
 from wire_client import METADATA, WireClient  # noqa: E402
 
@@ -225,10 +225,19 @@ def deleted_records_stay_deleted(node: Node) -> None:
     must("offsets go on", values_of(read_partition(node.kafka, "trimmed")) == [(5, "f")])
 
 
+def a_group_that_was_passed_gets_what_is_left(node: Node) -> None:
+    produce(node.kafka, "passed", "abcde", {"linger.ms": 100})
+    must("the group has a position", take_and_commit(node.kafka, "slow", "passed") == (0, "a"))
+    delete_records(node, "passed", 3)
+    with contextlib.closing(consumer(node.kafka, "slow", {"auto.offset.reset": "latest"})) as member:
+        member.subscribe(["passed"])
+        must("it is not reset to the end", values_of(take(member, 2)) == [(3, "d"), (4, "e")])
+
+
 if __name__ == "__main__":
     with kafka_node(parse_bin(__doc__)) as started:
         run_cases(started, nothing_unread_is_dropped_unless_asked_for, altered_settings_outlast_a_restart,
                   settings_that_are_sent_back_drop_nothing, a_compacted_topic_keeps_its_records,
                   a_compacted_topic_keeps_its_last_values, history_is_a_setting,
                   a_refused_topic_is_not_created, a_deleted_topic_leaves_no_records_or_commits, deleted_records_stay_deleted,
-                  a_long_name_is_refused_with_the_reason)
+                  a_group_that_was_passed_gets_what_is_left, a_long_name_is_refused_with_the_reason)

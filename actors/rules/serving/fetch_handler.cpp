@@ -74,7 +74,13 @@ void fetch_handler::fetch(const fetch_request& request, const entry_source& read
     return context_.confirm_leadership([this, request, answer](const result<void>& leads) {
       answer(leads ? result<fetch_result>{bounds_for(request)} : leads.error());
     });
-  const auto bounds = bounds_for(request);
+  auto bounds = bounds_for(request);
+  // After an error, a group's member might reset to the end, past what retention has left.
+  if (bounds.is_out_of_range && has_reader_at(context_.groups(), request.from)) {
+    bounds.is_out_of_range = false;
+    bounds.next = lead.state().dropped_below();
+    return answer(bounds);
+  }
   if (request.from >= bounds.high_watermark)
     history_.note_wait();
   if (bounds.is_out_of_range || request.from >= bounds.high_watermark || request.bytes_max == 0)
