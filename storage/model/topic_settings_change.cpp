@@ -45,11 +45,16 @@ public:
   }
 
 private:
-  /// Nobody has asked to delete the last values, so they stay. Kafka's `delete` policy does ask.
+  /// Nobody has asked to delete the last values, so they stay, whichever interface was used.
   [[nodiscard]] bool ends_compaction_alone() const {
-    return from_ == settings_source::native && is_compacted(before_.kafka) &&
-           !is_compacted(next_.kafka) && !is_named(topic_keys::keep) &&
-           !is_named(topic_keys::retention_ms);
+    return is_compacted(before_.kafka) && !is_compacted(next_.kafka) &&
+           !is_named(topic_keys::keep) && !is_named(topic_keys::retention_ms);
+  }
+  /// Kafka's policy has Kafka's meaning in every interface, unless Waybill's maxima are given too.
+  [[nodiscard]] bool resumes_suspended() const {
+    return is_named(topic_keys::policy) &&
+           (from_ != settings_source::native ||
+            (!is_old() && !is_named(topic_keys::age) && !is_named(topic_keys::bytes)));
   }
   [[nodiscard]] bool is_old() const { return before_.kafka.form == settings_form::of_0_3; }
   [[nodiscard]] bool is_named(const char* key) const { return given_.contains(key); }
@@ -100,9 +105,8 @@ private:
     for (const auto* const key : {topic_keys::retention_ms, topic_keys::retention_bytes}) {
       const auto suspended = setting_text(before_, key);
       put_setting(next_, key, {});
-      if (!suspended.empty() &&
-          ((from_ != settings_source::native && is_named(topic_keys::policy)) ||
-           (suspended == "-1" && !asks_for_maximum && !is_named(topic_keys::keep))))
+      if (!suspended.empty() && (resumes_suspended() || (suspended == "-1" && !asks_for_maximum &&
+                                                         !is_named(topic_keys::keep))))
         given_.try_emplace(key, suspended);
     }
   }

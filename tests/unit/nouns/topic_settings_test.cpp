@@ -61,6 +61,9 @@ TEST_CASE("the last values stay when compaction is turned off, unless a keep is 
   const auto table = with(usual_settings(), {{compact, "true"}});
   CHECK(with(table, {{compact, "false"}}).retention.keep == keep_for_ever);
   CHECK(with(table, {{compact, "false"}, {topic_keys::keep, "0"}}).retention.keep == 0ms);
+  using enum settings_source;
+  for (const auto source : {native, kafka, kafka_replacing})
+    CHECK(with(table, {{policy, "delete"}}, source).retention.keep == keep_for_ever);
 }
 
 TEST_CASE("Kafka's retention waits while the policy is compaction alone") {
@@ -68,6 +71,8 @@ TEST_CASE("Kafka's retention waits while the policy is compaction alone") {
   const auto table = with(usual_settings(), {{policy, "compact"}, {retention_ms, "5"}});
   CHECK(table.retention.is_off());
   CHECK(with(table, {{policy, "delete"}}, kafka).retention.age == 5ms);
+  CHECK(with(table, {{policy, "compact,delete"}}).retention.age == 5ms);
+  CHECK(with(table, {{policy, "delete"}, {age, "0"}}).retention.age == 0ms);
   CHECK(with(table, {{compact, "false"}}).retention.age == 0ms);
   const auto unlimited =
       with(with(table, {{retention_ms, "-1"}}, kafka), {{policy, "delete"}}, kafka);
