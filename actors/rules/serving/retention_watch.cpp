@@ -110,10 +110,16 @@ void retention_watch::look_at_retention() {
   const auto& groups = context_.groups();
   const auto all = in_effect();
   // What is kept for a group that may be missing is no promise, so history stays what it is.
-  const bool takes_history = groups.history().from() && all.keep == settings().keep &&
-                             !context_.may_lack_groups() && !settings().is_in_doubt;
-  const auto reach =
-      takes_history ? std::min(first_unread(groups), groups.history_start()) : first_unread(groups);
+  // Settings in doubt keep without a limit, but promise only the history of their own period.
+  const bool is_in_doubt = settings().is_in_doubt;
+  const bool takes_history = groups.history().from() && !context_.may_lack_groups() &&
+                             (!is_in_doubt || settings().keep > milliseconds{0});
+  auto reach = first_unread(groups);
+  if (takes_history) {
+    const auto too_old = is_in_doubt ? lead.state().keeper().older_than(settings().keep, now.wall)
+                                     : message_offset{};
+    reach = std::min(reach, std::max(groups.history_start(), too_old));
+  }
   auto seen = lead.state().keeper().look(all, groups.kept_from(), now.wall, reach,
                                          groups.transactions().retention_end(),
                                          [&lead](milliseconds age) { return lead.held_for(age); });
