@@ -44,7 +44,7 @@ const std::map<ec, meaning>& meanings() {
       {ec::version_unsupported, {500, "The version is not supported"}},
       {ec::unreachable, {503, "No node responds"}},
       {ec::internal, {500, "Internal error"}},
-      {ec::rejected, {422, "An interceptor has refused the message"}},
+      {ec::rejected, {422, "The request was rejected"}},
       {ec::extension_failed, {503, "An interceptor has not responded"}},
       {ec::under_way, {409, "The dead letter is being redriven"}},
       {ec::in_doubt, {409, "The outcome is in doubt"}},
