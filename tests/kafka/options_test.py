@@ -56,16 +56,15 @@ def turns_flags_off(cluster: Cluster) -> None:
     def definitions() -> str:
         return cluster.call("definitions", "export")
 
+    cluster.call("topic", "create", "flags")
+    cluster.call("group", "set", "flags", "all")
     for words, flag in (("topic", "set", "flags"), "fetch-ignores-times"), (("group", "set", "flags", "all"), "single-active"):
-        cluster.call("topic", "create", "flags", "--if-not-exists")
-        cluster.call(*words)
         before = definitions()
         for off in f"--no-{flag}", f"--{flag}=false":
             cluster.call(*words, f"--{flag}")
             until(f"--{flag} is on", lambda: definitions() != before)
             cluster.call(*words, off)
             until(f"{off} turns it off", lambda: definitions() == before)
-    cluster.call("topic", "delete", "flags", "--yes", "--permanent")
 
 
 def shows_a_kafka_group(cluster: Cluster) -> None:

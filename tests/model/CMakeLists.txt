@@ -10,6 +10,8 @@ set(WAYBILL_MODEL_PROGRAMS ${programs} PARENT_SCOPE)
 waybill_program_test(model_oracle COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/oracle_test.py LABELS model)
 waybill_program_test(model_shrinking COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrinking_test.py --bin ${apps}
                      PROGRAMS ${programs} LABELS model)
+waybill_program_test(model_findings COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/findings_test.py --bin ${apps}
+                     PROGRAMS ${programs} LABELS model)
 
 # The short form of the run `model` of tests/long. It makes all its runs, however slow the machine is.
 waybill_program_test(model_test SERIAL

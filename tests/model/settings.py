@@ -15,7 +15,7 @@ Values = dict[str, Any]  # by a row's name or, if it has none, its key. Duration
 INTERFACES = ["flags", "http", "definitions", "kafka", "copied"]
 HOUR, WEEKS = 3_600_000, 2_000_000_000  # as milliseconds or bytes, both outlast a run
 OF_REPLICAS = "min.insync.replicas"  # a twin has one node
-INVALID = ("bad_argument", "rejected", "400", "409", *kafka_admin.INVALID)
+INVALID = ("bad_argument", "rejected", "400", "409", "422", *kafka_admin.INVALID)
 TEMPLATE = "template"
 
 

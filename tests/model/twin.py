@@ -10,8 +10,7 @@ from typing import Any
 
 import settings
 from ending import drain_group
-from oracle import COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, Finding, Group, Topic
-from steps.consuming import BROADCAST
+from oracle import COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
 from world import World
 
 Delivery = tuple[str, str, int]  # topic, group, message
@@ -80,18 +79,27 @@ class Twins:
                                  {("original", *each) for each in ours - theirs} | {("twin", *each) for each in theirs - ours})
 
     def unlike(self, only_original: set[Delivery], only_twin: set[Delivery]) -> set[tuple[Any, ...]]:
-        """An undo is at least once, so it may bring older messages that the twin has not got."""
-        first = math.inf if self.original.keeps_more else self.original.last_undo
+        """An undo is at least once, so it may bring older messages that the twin has not got. After a fault or a restore,
+        leaders keep what they are unsure of."""
+        first = math.inf if self.original.keeps_more or self.original.was_disturbed else self.original.last_undo
         return {(side, *each) for side, found in (("original", only_original), ("twin", only_twin)) for each in found
                 if each[2] not in self.exempt and (side == "twin" or each[2] > first)}
 
     def compare_deliveries(self, ours: set[Delivery], theirs: set[Delivery]) -> None:
-        """What one has delivered at the end, the other must have delivered at some time. A broadcast ends with its site."""
+        """What one has delivered at the end, the other must have delivered at some time."""
+        def drained(world: World) -> set[tuple[str, str]]:
+            return {(name, group) for name, topic in world.oracle.topics.items() for group in [*topic.groups, *topic.visitors]}
+
+        # A fault may have ended a consumer. What a group that starts at the end gets of earlier records is chance.
+        shared = {each for each in drained(self.original) & drained(self.twin) if not each[1].startswith(f"{VISITOR}late")}
         for world in self.original, self.twin:
             self.exempt |= by_chance(world, self.has_diverged)
-        ours, theirs = ({each for each in found if not each[1].startswith(BROADCAST)} for found in (ours, theirs))
+        settled_by_one = {each[2] for each in self.original.reached ^ self.twin.reached if each[1].startswith(VISITOR)} | {
+            each[2] for each in ours - self.twin.reached}
+        ours, theirs = ({each for each in found if each[:2] in shared} for found in (ours, theirs))
         if found := self.unlike(ours - self.twin.reached, theirs - self.original.reached):
             raise Difference("unlike", "only one of the twins has delivered these", found)
+        self.exempt |= settled_by_one  # so a new group may not get them
 
     def compare_new_groups(self, when: str) -> None:
         def read_as_new(world: World, topic: Topic) -> set[Delivery]:
@@ -117,7 +125,6 @@ class Twins:
         """Retention pauses after a restore."""
         if self.twin.was_restored or not self.topics():
             return
-        self.original.keeps_more |= self.original.was_restored
         for world in self.original, self.twin:
             for node in world.cluster.nodes:
                 world.cluster.shift_clock(node, LATER)

@@ -69,7 +69,7 @@ class World:
         self.was_restored = False
         self.has_replaced_zookeeper = False
         self.has_jumped = False  # timestamps may stand still since
-        self.was_forced = False
+        self.was_disturbed = False
         self.was_repeated = False  # the last request of `insist`
         self.history: list[tuple[float, Oracle]] = []  # after each step since the first backup
         self.backed_up = 0  # how much of `history` the archive has
@@ -77,7 +77,7 @@ class World:
         self.mistakes: list[tuple[str, Callable[[], object]]] = []  # each with its topic and its undo
         self.deleted: set[str] = set()  # the topics that are in the trash by mistake
         self.last_undo = 0  # a number above those of all earlier messages
-        self.keeps_more = False  # than the twin, perhaps, because a setting was reversed
+        self.keeps_more = False  # than the twin, perhaps, because a setting was reversed or restored
         self.clock_error = 0  # seconds by which a node may be wrong
         self.configs: set[tuple[str, str]] = set()  # the topics' settings that were given and accepted
 
@@ -291,7 +291,7 @@ class World:
 
     def disturb(self, *lost: str) -> None:
         """Call it before a fault. The nodes `lost` will lose their clients."""
-        self.is_faulty = True
+        self.is_faulty = self.was_disturbed = True
         self.oracle.disturb()
         addresses = {address for name in lost for address in self.cluster.nodes[name].listeners.values()}
         for holder, address in list(self.holders):

@@ -10,7 +10,6 @@ from steps.publishing import VIA, publish
 from support.processes import Process
 from world import SILENCE_MAX, World
 
-BROADCAST = "cache"
 OUTCOME = Choice("ack", "ack", reject=["reject", "reject", "requeue"], disconnect=["disconnect"] * 2)
 CONSUMER_GROUP = Hint(**{feature: groups for feature, groups in GROUP.by_feature.items() if feature != "copy"})
 
@@ -163,7 +162,7 @@ def broadcast(world: World, topic: Topic) -> bool:
     if topic.name in world.instances or topic.is_exclusive:
         return False
     name = f"web-{next(world.counter)}"
-    command = world.native().command("consume", topic.name, f"--group={BROADCAST}", "--broadcast", f"--instance={name}", timeout=60)
+    command = world.native().command("consume", topic.name, "--group=cache", "--broadcast", f"--instance={name}", timeout=60)
     command.remove("--json")  # only as text does it say that it has subscribed
     instance = Process(name, [*command, "--format=json"], world.work / f"{name}.out")
     instance.launch()
@@ -171,7 +170,7 @@ def broadcast(world: World, topic: Topic) -> bool:
     end = time.monotonic() + TIMEOUT
     while "new" not in instance.log.read_text() and instance.is_running() and time.monotonic() < end:
         time.sleep(0.02)
-    topic.broadcast, topic.has_outsiders = f"{BROADCAST}.{name}", True
+    topic.broadcast, topic.has_outsiders = f"cache.{name}", True
     if "new" in instance.log.read_text():
         topic.groups[topic.broadcast] = Group()
     first = min((each.number for each in topic.messages if each.state in (UNDECIDED, UNCONFIRMED)), default=None)

@@ -123,7 +123,6 @@ def force_leader(world: World, topic: Topic) -> bool:
             is_forced |= world.native().run("partition", "force-leader", topic.name, partition, node,
                                             "--yes-lose-data").returncode == 0
     topic.replay()
-    world.was_forced |= is_forced
     world.heal()
     return is_forced
 

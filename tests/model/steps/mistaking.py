@@ -3,13 +3,13 @@
 A mistake lasts while there is traffic, a fault or another mistake. Any other step first undoes all.
 """
 import datetime
+import functools
 import shutil
 import time
 from collections.abc import Callable
 
 import settings
-from clients import Refused
-from oracle import CONFIRMED, DEAD, QUEUE, RETENTION, UNDECIDED, Finding, Topic, is_kafka
+from oracle import CONFIRMED, DEAD, LASTING, QUEUE, RETENTION, UNDECIDED, Debt, Finding, Topic, is_kafka
 from steps import GROUP, Choice, Drawn, Hint, step
 from steps.administering import knows, on_channel
 from steps.backing_up import CLOCK_MARGIN, TIMEOUT, lose_everything, start_from, take_over, update_standby
@@ -53,11 +53,26 @@ def undo_all(world: World) -> None:
         undo(world)
 
 
-def restore(world: World, topic: str, *groups: str) -> None:
-    for group in groups:
-        for _ in range(RESTORES_MAX):
-            if not world.command("trash", "restore", topic, "--group", group, refusals=NOTHING_LEFT):
-                break
+def restore(world: World, topic: str, group: str) -> None:
+    for _ in range(RESTORES_MAX):
+        if not world.command("trash", "restore", topic, "--group", group, refusals=NOTHING_LEFT):
+            break
+
+
+def restore_items(world: World, topic: str, cause: str) -> None:
+    """Also those of groups that the oracle does not know."""
+    items: list[dict[str, str]] = []
+    world.insist(lambda: items.extend(world.native().call("trash", "list", topic)))
+    for each in items:
+        if each["cause"] == cause:
+            world.command("trash", "restore", topic, "--item", each["item"], refusals=NOTHING_LEFT)
+
+
+def has_backlog(topic: Topic, group: str) -> bool:
+    """For certain."""
+    return any(each.is_open() and not each.may_be_gone and each.message.expires_at > time.time() + LASTING
+               and number not in topic.ever_dead | topic.groups[group].rejected
+               for number, each in topic.groups[group].debts.items())
 
 
 def choose(world: World, topic: Topic, group: str) -> bool:
@@ -72,9 +87,9 @@ def choose(world: World, topic: Topic, group: str) -> bool:
 def purge_by_mistake(world: World, topic: Topic, group: str = "billing", all_groups: bool = False) -> bool:
     if not choose(world, topic, group):
         return False
-    groups = list(topic.groups) if all_groups else [group]
     world.command("topic", "purge", topic.name, "--yes", *["--group", group] * (not all_groups))
-    return undo_later(world, topic, lambda: restore(world, topic.name, *groups))
+    return undo_later(world, topic, lambda: restore_items(world, topic.name, "purge") if all_groups else
+                      restore(world, topic.name, group))
 
 
 @step("mistakes", weight=1, after="publish", keeps_mistakes=True, group=GROUP, seeks_back=Choice(True, False))
@@ -86,11 +101,13 @@ def skip_by_mistake(world: World, topic: Topic, group: str = "billing", seeks_ba
         world, topic, lambda: seek("earliest") if seeks_back and len(world.mistakes) == 0 else restore(world, topic.name, group))
 
 
-@step("mistakes", weight=5, after="publish", keeps_mistakes=True, group=GROUP, expires=Choice(False, False, True))
+@step("mistakes", weight=5, after="publish", keeps_mistakes=True, group=GROUP, expires=Choice(False, True))
 def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", expires: bool = False) -> bool:
-    """It is deleted, or expires. Without history, what other groups settle meanwhile cannot come back."""
-    if not choose(world, topic, group) or group == QUEUE or expires and is_kafka(group):
+    """It is deleted, or expires. The trash gets an expired group only with messages that do not stay for the next group.
+    Without history, what other groups settle meanwhile cannot come back."""
+    if not choose(world, topic, group) or group == QUEUE:
         return False
+    expires &= not is_kafka(group) and len(topic.groups) > 1 and not world.mistakes and has_backlog(topic, group)
     topic.groups[group].excuse(DEAD, world.dead_letters(topic, group))
     if expires:
         settings.change_group(world, topic, group, {"expires": EXPIRY * 1000})
@@ -113,9 +130,7 @@ def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", ex
 @step("mistakes", weight=3, after="publish", keeps_mistakes=True)
 def delete_by_mistake(world: World, topic: Topic) -> bool:
     """An empty queue is not kept."""
-    is_kept = not topic.kind or any(each.is_open() and not each.may_be_gone and each.message.expires_at > time.time() + 60
-                                    for each in topic.groups[QUEUE].debts.values())
-    if not begin(world, topic) or not is_kept:
+    if not begin(world, topic) or topic.kind and not has_backlog(topic, QUEUE):
         return False
     world.deleted.add(topic.name)
     if topic.kind:
@@ -142,12 +157,15 @@ def age_by_mistake(world: World, topic: Topic) -> bool:
         return False
     for name, group in topic.groups.items():
         group.excuse(DEAD, world.dead_letters(topic, name))
+        for debt in group.debts.values():
+            debt.may_be_gone = True  # for new groups: a restore appends it for this one
     time.sleep(2)
     settings.change_topic(world, topic, {"retain_age": before["retain_age"]})
+    topic.history.debts = {each.number: Debt(each) for each in topic.messages}
     for group in topic.unread, topic.kept, topic.history:
         group.excuse(RETENTION)
-    for group in list(topic.groups):
-        undo_later(world, topic, lambda group=group: restore(world, topic.name, group))  # type: ignore[misc]
+    for name in [*topic.groups, *topic.visitors]:
+        undo_later(world, topic, functools.partial(restore, world, topic.name, name))
     return True
 
 
@@ -179,7 +197,11 @@ def leave_site(world: World) -> bool:
     end_transaction(world)
     for topic in list(world.oracle.topics.values()):
         world.stop_clients(topic)
-    return not (world.is_reference or world.history or world.standbys or world.owner)
+    if world.is_reference or world.history or world.standbys or world.owner:
+        return False
+    world.heal()
+    world.last_undo = next(world.counter)
+    return True
 
 
 @step("mistakes", weight=2, after="publish", most=2, keeps_mistakes=True)
@@ -187,11 +209,9 @@ def switch_sites(world: World) -> bool:
     """As planned."""
     if not leave_site(world):
         return False
-    world.heal()
     for node in range(len(world.cluster.nodes)):
         update_standby(world, node)
     take_over(world)
-    world.last_undo = next(world.counter)
     return True
 
 
@@ -206,7 +226,6 @@ def recover(world: World, topic: Topic, deletes: bool = False) -> bool:
     """From the nightly backup. With `deletes`, that undoes the deletion of a topic, by a restore to the moment before."""
     if not leave_site(world):
         return False
-    world.heal()
     if not (world.work / "nightly").exists():
         back_up_nightly(world)
     until = []
@@ -216,17 +235,11 @@ def recover(world: World, topic: Topic, deletes: bool = False) -> bool:
         time.sleep(CLOCK_MARGIN)
         world.command("topic", "delete", topic.name, "--yes")
         world.deleted.add(topic.name)
+        world.keeps_more = True  # the backup may not know the settings of that moment
     back_up_nightly(world)
     lose_everything(world)
     world.deleted.discard(topic.name)
-    try:
-        restored = world.native().run("restore", world.work / "nightly", "--into", world.cluster.data("1"), *until)
-    except Refused as refused:
-        raise Finding("refused with timed_out", str(refused)) from None
-    if restored.returncode != 0:
-        raise Finding("not restored", restored.stderr)
-    world.keeps_more |= "deletes least" in restored.stdout + restored.stderr
+    world.require("restore", world.work / "nightly", "--into", world.cluster.data("1"), *until)
     shutil.rmtree(world.work / "nightly")
     start_from(world, world.oracle, ["1"])
-    world.last_undo = next(world.counter)
     return True

@@ -1,0 +1,41 @@
+#!/usr/bin/python3
+"""Shrunk runs that need real nodes to show what they once found."""
+import sys
+
+sys.dont_write_bytecode = True
+from execution import Setup, execute  # noqa: E402
+from planner import Plan  # noqa: E402
+from scenario import Recorder  # noqa: E402
+from support.checks import must  # noqa: E402
+from support.programs import parse_bin  # noqa: E402
+
+
+def keep_after_a_switch(run: Recorder) -> None:
+    """a minimum retention reaches into history while retention pauses"""
+    run.create_topic(name="orders")
+    run.publish(topic="orders")
+    run.consume(topic="orders")
+    run.switch_sites()
+    run.set_keep(topic="orders")
+
+
+def end_of_compaction(run: Recorder) -> None:
+    """the last values outlast compaction, whichever interface ends it"""
+    run.create_topic(name="orders")
+    run.set_row(topic="orders", setting=("cleanup.policy", "compact"))
+    run.publish(topic="orders", key="a")
+    run.consume(topic="orders")
+    run.set_row(topic="orders", setting=("cleanup.policy", "delete"))
+
+
+def main() -> None:
+    setup = Setup(parse_bin(__doc__).resolve())
+    for case in keep_after_a_switch, end_of_compaction:
+        run = Recorder()
+        case(run)
+        finding = execute(setup, Plan(1, set(), run.steps, ("flags", "kafka"))).finding
+        must(str(case.__doc__), not finding, finding)
+
+
+if __name__ == "__main__":
+    main()
