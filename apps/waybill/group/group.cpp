@@ -9,6 +9,8 @@
 #include "apps/waybill/group/why_text.hpp"
 #include "apps/waybill/trash/trash.hpp"
 #include "config/wrap.hpp"
+#include "net/admin/clients.hpp"
+#include "net/admin/groups.hpp"
 #include "net/admin/requests.hpp"
 #include "storage/amqp/names.hpp"
 #include "storage/model/group_settings.hpp"
