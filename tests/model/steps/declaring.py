@@ -147,7 +147,7 @@ def create_group(world: World, topic: Topic, group: str = "billing") -> bool:
 
 @step("filters", weight=3, group=GROUP, tag=Choice("red", "blue", "green", ""))
 def set_filter(world: World, topic: Topic, group: str = "billing", tag: str = "") -> bool:
-    if not set_group(world, topic, group, **({"tag": [tag]} if tag else {"filter": ""})):
+    if not (set_group(world, topic, group, tag=[tag]) if tag else set_group(world, topic, group, filter="")):
         return False
     world.apply_settings()
     topic.groups[group].tag = tag
