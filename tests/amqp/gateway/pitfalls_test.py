@@ -278,6 +278,9 @@ def consumers_that_share_a_prefetch_take_turns(node: Node, connection: Any) -> N
         for _ in range(3):
             channel.basic_publish("", name, "x")
         channel.basic_consume(name, lambda _, delivery, *__: got.append(delivery))
+    for name in names:  # a consumer gets a turn only once its queue has offered a message
+        until(f"{name} has offered one",
+              lambda: node.waybill.objects("group", "describe", name, "queue")[0]["partitions"][0]["leased"])
     for count in range(1, 13):
         until("the next one has come, and no other", lambda: connection.process_data_events(0.01) or len(got) == count)
         channel.basic_ack(got[-1].delivery_tag)
