@@ -2,6 +2,8 @@
 // depends on no seed.
 #include "history.hpp"
 
+#include "actors/rules/delivery/trash_list.hpp"
+
 #include <catch2/catch.hpp>
 
 namespace waybill::simulation {
@@ -9,15 +11,28 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// Drops nothing from a large disk, as a store whose generations are mostly needed. A follower that
+/// is behind then gets entries, and no checkpoint in place of a gap.
+class unreclaimed_store final : public model_store {
+public:
+  void drop_below(partition_id partition, log_index index) override {
+    if (small_bytes > 0)
+      model_store::drop_below(partition, index);
+  }
+};
+
 /// Three nodes with the group `g`. The test is their only client, and decides when checkpoints are
 /// written, unless a disk is full.
 class scripted_cluster {
 public:
-  enum class store_kind : std::uint8_t { model, journal };
+  enum class store_kind : std::uint8_t { model, journal, unreclaimed };
 
   explicit scripted_cluster(store_kind kind = store_kind::model) {
     if (kind == store_kind::journal)
       h.use_journal();
+    if (kind == store_kind::unreclaimed)
+      for (auto& each : h.s.hosts)
+        each.disk = std::make_unique<unreclaimed_store>();
     h.s.bounds.partitions.checkpoint_interval = 1h;
     h.s.bounds.partitions.checkpoint_bytes = 1u << 30;
     until([this] { return leader_now() && h.s.record.in_sync.size() == 3; });
@@ -274,6 +289,81 @@ TEST_CASE("a follower whose disk is too small for a backlog joins again once tha
     REQUIRE(c.consume(settle_kind::ack));
   c.write_checkpoint(c.leader_node());
   c.until([&] { return c.h.s.record.in_sync.size() == 3; });
+}
+
+/// A follower has stored about 20 of 40 messages, and so sees nothing that happens to them later.
+class stuck_follower : public scripted_cluster {
+public:
+  stuck_follower() : scripted_cluster{store_kind::unreclaimed} {
+    h.s.bounds.trash.keep = 24h;
+    follower_node().disk->small_bytes = 15'000;
+    for (int i = 0; i < 40; ++i)
+      REQUIRE(publish(1'000) == ec::none);
+    REQUIRE_FALSE(has_joined());
+  }
+  /// The backlog before `end` goes to the trash. @param cause none: a person purges it
+  void discard(message_offset end, discard_cause cause) {
+    bool is_done = false;
+    lead()
+        .served()
+        .groups(lead().now())
+        .purge({"g", end, false, {.cause = cause}}, [&](const auto& how) { is_done = bool{how}; });
+    until([&] { return is_done; });
+  }
+  /// After the next checkpoint, and many calls of the leader.
+  [[nodiscard]] bool joins() {
+    write_checkpoint(leader_node());
+    return h.work_until([this] { return has_joined(); }, 3s);
+  }
+  [[nodiscard]] std::vector<offset_range> trashed() {
+    return lead().rules().state().groups().trash().messages();
+  }
+
+private:
+  [[nodiscard]] bool has_joined() const { return h.s.record.in_sync.size() == 3; }
+};
+
+constexpr message_offset backlog_end{40};
+
+// The search found this as seed 2896889735 of commit a9ed7b8f.
+TEST_CASE("trash that a full follower has not seen gives way to its refill, oldest first",
+          "[stories][room]") {
+  stuck_follower c;
+  c.discard(backlog_end, GENERATE(discard_cause::length_limit, discard_cause::retention));
+  REQUIRE(c.joins());
+  const auto left = c.trashed();
+  REQUIRE(left.size() == 1);
+  CHECK(left.front().end == backlog_end);
+}
+
+TEST_CASE("for a refill routine trash goes first, and what a person has deleted stays",
+          "[stories][room]") {
+  stuck_follower c;
+  c.discard(message_offset{1}, discard_cause::none);
+  c.discard(message_offset{2}, discard_cause::retention);
+  c.discard(backlog_end, discard_cause::length_limit);
+  c.write_checkpoint(c.leader_node());
+  CHECK_FALSE(c.h.empty_trash_for_refill());
+  REQUIRE(c.joins());
+  CHECK(c.trashed().at(0) == offset_range{{}, message_offset{2}});
+}
+
+TEST_CASE("no trash gives way while the backlog alone is too large for a refill",
+          "[stories][room]") {
+  stuck_follower c;
+  c.discard(message_offset{20}, discard_cause::length_limit);
+  CHECK_FALSE(c.joins());
+  CHECK(c.trashed().at(0) == offset_range{{}, message_offset{20}});
+}
+
+TEST_CASE("a purged backlog keeps a full follower out until a person empties the trash",
+          "[stories][room]") {
+  stuck_follower c;
+  c.discard(backlog_end, discard_cause::none);
+  CHECK_FALSE(c.joins());
+  CHECK(c.trashed().at(0) == offset_range{{}, backlog_end});
+  REQUIRE(c.h.empty_trash_for_refill());
+  CHECK(c.joins());
 }
 
 TEST_CASE("a follower that lacks much history gets a checkpoint before its disk is full",

@@ -487,7 +487,7 @@ void history::end_well() {
   const auto recovers = [this] {
     return work_until([this] { return is_settled(); }, recovery_max);
   };
-  const bool is_well = recovers() || (enlarge_replaced_disks() && recovers());
+  const bool is_well = recovers() || (make_room_by_hand() && recovers());
   s.time.tell(
       [&] { return is_well ? "all is settled" : "it does not come to rest: " + what_is_left(); });
   demand(who_leads(), "nobody leads after the troubles");

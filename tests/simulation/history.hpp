@@ -31,6 +31,9 @@ public:
   void work_for(milliseconds span);
   /// No more troubles: everybody gets through, and each promise is looked at. @throws broken
   void end_well();
+  /// A person empties the items that no rule evicts, if these alone keep a replica from being
+  /// refilled. @returns whether they did
+  bool empty_trash_for_refill();
 
 private:
   std::optional<world> time_; ///< the second partition shares the first one's
@@ -74,6 +77,7 @@ private:
   void restore_topic();
   void check_restored() const;
   void calm_down();
+  [[nodiscard]] bool make_room_by_hand();
   [[nodiscard]] bool enlarge_replaced_disks();
   [[nodiscard]] bool can_lose(const host& some) const;
   void tick_groups();

@@ -1,7 +1,11 @@
-// What a person does at the end of a history: adding disk space, and closing the partition if it is
+// What a person does at the end of a history: making room, and closing the partition if it is
 // empty, or deleting the topic and restoring it. These come after the usual troubles, and amid
 // further ones.
 #include "history.hpp"
+
+#include "actors/rules/delivery/offset_ranges.hpp"
+
+#include <algorithm>
 
 namespace waybill::simulation {
 
@@ -11,7 +15,47 @@ constexpr milliseconds ebb_max{2'000};
 constexpr milliseconds troubled_when_closed{400}; ///< enough for another leader
 constexpr milliseconds restore_interval{20};
 
+/// Whether it is outside the set with a full disk, and holds fewer than twice so many messages.
+bool is_too_full_for(const scene& s, const host& at, std::uint64_t messages) {
+  const auto own = at.disk->newest_checkpoint(s.partition);
+  return at.is_disk_full() && own && *own && held_by(**own) / 2 < messages &&
+         std::ranges::count(s.record.replicas, at.number) > 0 &&
+         std::ranges::count(s.record.in_sync, at.number, &replica_name::node) == 0;
+}
+
 } // namespace
+
+/// Only where the manual says that no rule helps. @returns whether there was anything to do
+bool history::make_room_by_hand() { return enlarge_replaced_disks() || empty_trash_for_refill(); }
+
+/// What a person has deleted gives way only to publishes (docs/retention.md), and on small disks
+/// the trash does not expire.
+bool history::empty_trash_for_refill() {
+  auto* const leads = who_leads();
+  if (leads == nullptr)
+    return false;
+  const auto newest = s.node(s.record.leader.node).disk->newest_checkpoint(s.partition);
+  if (!newest || !*newest)
+    return false;
+  std::vector<std::uint64_t> items;
+  std::vector<offset_range> deleted;
+  for (const auto& each : (*newest)->state.trash.items)
+    if (const auto cause = each.label.terms.cause;
+        !is_routine(cause) && cause != discard_cause::retention) {
+      items.push_back(each.label.id);
+      deleted.insert(deleted.end(), each.messages.begin(), each.messages.end());
+    }
+  const auto kept = tally_of(common(to_set(deleted), (*newest)->state.space.trash)).count;
+  if (std::ranges::none_of(s.hosts, [&](const host& at) { return is_too_full_for(s, at, kept); }))
+    return false;
+  s.seen.saw("trash emptied for a refill");
+  for (const auto id : items)
+    leads->served()
+        .trash(leads->now())
+        .handle({.what = trash_request::kind::empty, .item = id, .user = final_user},
+                [](const auto&) {});
+  return true;
+}
 
 /// No rule can fill a new disk that is smaller than the log which its leader still needs, so a
 /// person adds space. @returns whether there was such a disk

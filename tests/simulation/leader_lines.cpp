@@ -1,8 +1,10 @@
 // A leader's messages in the simulated network, and the mistakes that are planted in them.
 #include "leader_lines.hpp"
 
+#include "actors/rules/delivery/trash_list.hpp"
 #include "node.hpp"
 #include "planted_mistakes.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 
@@ -12,6 +14,30 @@ namespace {
 
 /// A connection that has lost a message breaks after so long.
 constexpr milliseconds silence_max{40};
+
+/// The evictions that a leader has appended behind `last`, on a replica's answer to its call. The
+/// witness accepts no others unless a node's planner has asked.
+void check_evictions(scene& s, const leader& lead, log_index last, const replica_stand& replica) {
+  if (replica.held_on_full_disk == 0 || lead.has_ended())
+    return;
+  for (const auto& e : lead.log().piece_from(log_index{last.value + 1}, SIZE_MAX / 2)) {
+    if (e.kind != entry_kind::group)
+      continue;
+    const auto record = *decode_group_record(e.body.view());
+    if (record.action != group_action::release || record.exit != trash_exit::evicted)
+      continue;
+    demand(replica.last.index < lead.state().at().index,
+           "an item is evicted for a replica that lacks nothing");
+    for (const auto id : record.items) {
+      const auto* const item = lead.state().groups().trash().find(id);
+      demand(item != nullptr && (is_routine(item->label.terms.cause) ||
+                                 item->label.terms.cause == discard_cause::retention),
+             "what a person has deleted is evicted for a refill");
+      s.eyes.trash().planned_eviction(id);
+    }
+    s.seen.saw("trash evicted for a refill");
+  }
+}
 
 } // namespace
 
@@ -48,7 +74,9 @@ void leader_lines::call(const std::string& name, follow_wish wish,
                             if (!answer)
                               return then(answer.error(), at_.now());
                             followers_[to] = answer->second;
+                            const auto last = lead().log().last().index;
                             then(answer->first, at_.now());
+                            check_evictions(scene_, lead(), last, answer->first);
                           }));
 }
 

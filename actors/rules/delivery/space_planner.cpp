@@ -1,6 +1,9 @@
 // Space is freed by generations, so each step asks what the store could reclaim afterwards.
 #include "actors/rules/delivery/space_planner.hpp"
 
+#include "actors/rules/delivery/offset_ranges.hpp"
+#include "storage/model/records_codec.hpp"
+
 #include <algorithm>
 #include <cmath>
 
@@ -231,6 +234,25 @@ void space_planning::evict_trash(std::span<const trash_usage> trash) {
     evict_class(std::move(items), kind);
 }
 
+/// The messages that the checkpoint needs only for items up to this class.
+offset_ranges needed_only_up_to(const checkpoint& of, trash_class last) {
+  std::vector<offset_range> staying;
+  for (const auto& each : of.state.trash.items)
+    if (class_of(entry_of(each)) > last)
+      staying.insert(staying.end(), each.messages.begin(), each.messages.end());
+  return without(common(of.state.space.trash, of.needed), to_set(std::move(staying)));
+}
+
+offset_ranges oldest_messages(const offset_ranges& of, std::uint64_t count) {
+  offset_ranges oldest;
+  for (auto each = of.begin(); each != of.end() && count > 0; ++each) {
+    const auto taken = std::min(count, each->end.value - each->first.value);
+    oldest.push_back({each->first, message_offset{each->first.value + taken}});
+    count -= taken;
+  }
+  return oldest;
+}
+
 } // namespace
 
 std::uint64_t trash_bytes_max(const trash_limits& limits, const disk_space& disk) {
@@ -262,6 +284,27 @@ space_plan plan_space(std::span<const generation_usage> journal, std::span<const
   planning.cut_history();
   planning.evict_trash(trash);
   return planning.take();
+}
+
+std::vector<refill_eviction> plan_refill(const checkpoint& from, const refill_excess& excess) {
+  std::vector<refill_eviction> plan;
+  const auto routine = needed_only_up_to(from, trash_class::routine);
+  const auto all = needed_only_up_to(from, trash_class::by_setting);
+  if (tally_of(all).count < excess.least)
+    return plan;
+  auto missing = excess.wanted;
+  for (const auto& candidates : {routine, without(all, routine)}) {
+    const auto going = oldest_messages(candidates, missing);
+    if (going.empty())
+      continue;
+    missing -= tally_of(going).count;
+    auto& eviction = plan.emplace_back();
+    eviction.offsets = {going.front().first, going.back().end};
+    for (const auto& each : from.state.trash.items)
+      if (!common(each.messages, going).empty())
+        eviction.items.push_back(each.label.id);
+  }
+  return plan;
 }
 
 } // namespace waybill

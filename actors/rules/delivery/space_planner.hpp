@@ -5,6 +5,7 @@
 #include "config/limits.hpp"
 #include "storage/model/history.hpp"
 #include "storage/model/trash.hpp"
+#include "storage/store.hpp"
 
 #include <cstdint>
 #include <map>
@@ -55,5 +56,20 @@ struct trash_excess {
 [[nodiscard]] space_plan plan_space(std::span<const generation_usage> journal,
                                     std::span<const trash_usage> trash, const limits& bounds,
                                     const disk_space& disk);
+
+/// By how many messages a checkpoint is too large to refill a replica.
+struct refill_excess {
+  std::uint64_t least = 0;  ///< fewer would not help
+  std::uint64_t wanted = 0; ///< with a margin; at least `least`
+};
+struct refill_eviction {
+  std::vector<std::uint64_t> items;
+  offset_range offsets; ///< the part of them that goes
+};
+/// What gives way for a replica with a full disk that has not got as far as this checkpoint, and so
+/// cannot plan for its trash. Routine trash goes, and then what maximum retention has discarded,
+/// each with its oldest messages first. Nothing goes unless that frees `least`.
+[[nodiscard]] std::vector<refill_eviction> plan_refill(const checkpoint& from,
+                                                       const refill_excess& excess);
 
 } // namespace waybill

@@ -3,10 +3,13 @@
 
 #include "actors/rules/delivery/offset_ranges.hpp"
 #include "actors/rules/delivery/partition_history.hpp"
+#include "actors/rules/delivery/space_planner.hpp"
+#include "actors/rules/delivery/trash_list.hpp"
 #include "actors/rules/replication/leader.hpp"
 #include "actors/rules/replication/log_match.hpp"
 #include "storage/model/assert.hpp"
 #include "storage/model/entries_codec.hpp"
+#include "storage/model/records_codec.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,6 +20,29 @@ namespace {
 std::uint64_t held_but_history(const checkpoint& by) {
   const auto held = held_by(by);
   return held - std::min(held, tally_of(by.state.space.history).count);
+}
+
+/// A node evicts only the trash of its own checkpoints. A replica that is stuck before the discards
+/// never has that trash, which would keep it from being refilled until the items expire. So the
+/// leader evicts for it. The aim is a quarter, since more may be discarded until the next call.
+void evict_for_refill(leader& lead, const checkpoint& newest, const replica_stand& replica) {
+  const auto needed = held_but_history(newest);
+  const auto held = replica.held_on_full_disk;
+  if (needed <= held / 2 || is_trash_topic_name(lead.terms().topic)) // a deleted topic goes whole
+    return;
+  const refill_excess excess{.least = needed - (held / 2), .wanted = needed - (held / 4)};
+  for (const auto& [items, offsets] : plan_refill(newest, excess)) {
+    group_record record{group_action::release, {}, {}, {}};
+    record.discard.at = lead.stamp();
+    record.exit = trash_exit::evicted;
+    record.purged = {offsets};
+    for (const auto id : items) // the checkpoint may be older than an eviction
+      if (const auto* const item = lead.state().groups().trash().find(id);
+          item != nullptr && !item->messages.inside(offsets).empty())
+        record.items.push_back(id);
+    if (!record.items.empty())
+      lead.append(entry_kind::group, 0, shared_bytes{encode(record)});
+  }
 }
 
 } // namespace
@@ -120,6 +146,7 @@ void follower_streams::called(follower_place& f, const result<replica_stand>& an
   // The node's former copy is at its end: commits must not wait for it.
   const bool moved =
       f.name != answer->who && !leader_.in_sync_.is_proposing() && commits.uncount(f.name);
+  const bool stays_full = f.name == answer->who && f.is_disk_full && answer->held_on_full_disk > 0;
   f.name = answer->who;
   f.follows = true;
   f.is_disk_full = answer->held_on_full_disk > 0;
@@ -132,6 +159,10 @@ void follower_streams::called(follower_place& f, const result<replica_stand>& an
     leader_.commit();
   if (!leader_.recovery_.counts_answer(f))
     lose(f);
+  if (stays_full && leader_.is_leading() && can_commit() &&
+      leader_.log().uncommitted() < leader_.bounds_.partitions.waiting_max)
+    if (const auto newest = checkpoint_beyond(answer->last))
+      evict_for_refill(leader_, *newest, *answer);
 }
 
 void follower_streams::lose(const std::string& node) {
