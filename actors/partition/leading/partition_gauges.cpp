@@ -89,6 +89,12 @@ void partition_gauges::applied(const entry& e, const applied_entry& changes, con
 
 /// A group that is new, or was sent back, is warned at once of what retention drops next.
 void partition_gauges::applied_group(const group_record& record) {
+  // A node reports the evictions that it asks for itself, and gives no authority.
+  if (record.action == group_action::release && record.exit == trash_exit::evicted &&
+      !record.discard.authority.empty())
+    tell_event(*scope_.self, {"trash-evicted", scope_.name(), alarm_level::notice,
+                              "messages of " + leader_.subject() + " leave the trash early, for " +
+                                  record.discard.authority + ", whose disk is full"});
   if (record.action == group_action::remove)
     of_groups_.erase(record.group);
   else if (record.action != group_action::update && record.action != group_action::let_go &&

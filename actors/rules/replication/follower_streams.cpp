@@ -25,7 +25,8 @@ std::uint64_t held_but_history(const checkpoint& by) {
 /// A node evicts only the trash of its own checkpoints. A replica that is stuck before the discards
 /// never has that trash, which would keep it from being refilled until the items expire. So the
 /// leader evicts for it. The aim is a quarter, since more may be discarded until the next call.
-void evict_for_refill(leader& lead, const checkpoint& newest, const replica_stand& replica) {
+void evict_for_refill(leader& lead, const checkpoint& newest, const std::string& node,
+                      const replica_stand& replica) {
   const auto needed = held_but_history(newest);
   const auto held = replica.held_on_full_disk;
   if (needed <= held / 2 || is_trash_topic_name(lead.terms().topic)) // a deleted topic goes whole
@@ -33,7 +34,7 @@ void evict_for_refill(leader& lead, const checkpoint& newest, const replica_stan
   const refill_excess excess{.least = needed - (held / 2), .wanted = needed - (held / 4)};
   for (const auto& [items, offsets] : plan_refill(newest, excess)) {
     group_record record{group_action::release, {}, {}, {}};
-    record.discard.at = lead.stamp();
+    record.discard = {.authority = "the refill of node " + node, .at = lead.stamp()};
     record.exit = trash_exit::evicted;
     record.purged = {offsets};
     for (const auto id : items) // the checkpoint may be older than an eviction
@@ -162,7 +163,7 @@ void follower_streams::called(follower_place& f, const result<replica_stand>& an
   if (stays_full && leader_.is_leading() && can_commit() &&
       leader_.log().uncommitted() < leader_.bounds_.partitions.waiting_max)
     if (const auto newest = checkpoint_beyond(answer->last))
-      evict_for_refill(leader_, *newest, *answer);
+      evict_for_refill(leader_, *newest, f.node, *answer);
 }
 
 void follower_streams::lose(const std::string& node) {
