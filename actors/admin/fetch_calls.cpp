@@ -72,7 +72,7 @@ result<kafka::encoded_batch> encode_visible(const entry& e, const fetch_result& 
     const auto expired = expired_in(e, batch, found.now);
     if (!expired)
       return expired.error();
-    visible = without(visible, *expired);
+    visible = without(visible, without(*expired, found.revived));
   }
   options.visible = visible;
   options.decode_headers = filtering::header_reader::decode_amqp;

@@ -28,9 +28,18 @@ def end_of_compaction(run: Recorder) -> None:
     run.set_row(topic="orders", setting=("cleanup.policy", "delete"))
 
 
+def expiry_in_the_trash(run: Recorder) -> None:
+    """a Kafka group gets restored messages that have expired meanwhile"""
+    run.create_topic(name="orders")
+    run.create_group(topic="orders", group="reports")
+    run.publish(topic="orders", ttl=3)
+    run.purge_by_mistake(topic="orders", group="reports")
+    run.wait(seconds=3)
+
+
 def main() -> None:
     setup = Setup(parse_bin(__doc__).resolve())
-    for case in keep_after_a_switch, end_of_compaction:
+    for case in keep_after_a_switch, end_of_compaction, expiry_in_the_trash:
         run = Recorder()
         case(run)
         finding = execute(setup, Plan(1, set(), run.steps, ("flags", "kafka"))).finding

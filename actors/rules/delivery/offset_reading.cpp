@@ -88,6 +88,24 @@ std::vector<offset_range> unsettled_in(const groups_state& state, std::string_vi
   return open;
 }
 
+std::vector<offset_range> revived_in(const groups_state& state, offset_range range) {
+  const auto& all = state.read();
+  offset_set open;
+  for (const auto& [name, g] : all.groups)
+    if (g.counts().reopened.count > 0 && g.policy().kind == group_kind::offsets)
+      open.unite(offset_set{g.settled().outside(range)});
+  if (open.empty())
+    return {};
+  for (auto at = all.timed.lower_bound(range.first); at != all.timed.end() && at->first < range.end;
+       ++at)
+    if (at->second.expires != wall_time{})
+      open.remove(just(at->first));
+  for (auto run = all.expiries.from(range.first); run && run->offsets.first < range.end;
+       run = all.expiries.from(run->offsets.end))
+    open.remove(run->offsets);
+  return open.ranges();
+}
+
 std::uint64_t settled_ahead(const groups_state& state, std::string_view group) {
   const auto& all = state.read();
   const auto& g = all.groups.find(group)->second;

@@ -93,8 +93,10 @@ void fetch_handler::fetch(const fetch_request& request, const entry_source& read
          auto outcome = piece   ? with_piece(bounds, *piece, found)
                         : found ? with_entries(bounds, **found)
                                 : found.error();
-         if (outcome && !ignores_times)
+         if (outcome && !ignores_times) {
            hide_delayed(*outcome);
+           outcome->revived = revived_in(context_.groups(), {bounds.next, outcome->next});
+         }
          if (outcome)
            history_.note_fetch({bounds.next, outcome->next});
          answer(outcome);

@@ -383,6 +383,7 @@ struct fetch_result {
   wall_time now{};                     ///< by the leader's clock
   /// As `high_watermark`, but behind the parts of running transactions.
   message_offset end_with_parts{};
+  std::vector<offset_range> revived{}; ///< of `visible`: they are returned even if expired
 };
 struct fetched_partition {
   failure why{ec::none, {}};
