@@ -137,6 +137,7 @@ def settings_that_are_sent_back_drop_nothing(node: Node) -> None:
         must(f"{topic} is as it was", stored(topic) == before and described_settings(node, topic) == described, stored(topic))
         ask(node, "alter_configs", ConfigResource("topic", "mirror", described))
         must("another topic becomes like it", stored("mirror") == before, (topic, stored("mirror")))
+        must("also in a suspended period", described_settings(node, "mirror")["retention.ms"] == described["retention.ms"])
         kept = retention(node, topic)
         ask(node, "alter_configs", ConfigResource("topic", topic, described | {"compression.type": "lz4"}))
         must("another setting changes alone", retention(node, topic) == kept

@@ -90,8 +90,12 @@ std::string described_value(const setting_row& row, const topic_settings& of,
     return std::to_string(described_retention(of, traits));
   if (key == topic_keys::retention_bytes && !is_suspended)
     return retention.bytes > 0 ? std::to_string(retention.bytes) : "-1";
+  // A suspended period is a maximum too, or a copy of the description would lose it.
   if (key == topic_keys::unread)
-    return has_age ? "drop" : "keep";
+    return has_age || (is_kept_whole(of.kafka) &&
+                       setting_integer(setting_text(of, topic_keys::retention_ms)) >= 0)
+               ? "drop"
+               : "keep";
   if (key == topic_keys::min_in_sync)
     return std::to_string(traits.min_in_sync);
   // It then follows a `retention.ms` that is changed in the description.
