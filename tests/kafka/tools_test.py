@@ -5,7 +5,6 @@ Also searches by time among records whose timestamps are in no order.
 Example: tests/kafka/tools_test.py --bin build/release/apps
 """
 import contextlib
-import random
 import time
 
 from confluent_kafka import TopicPartition  # type: ignore[import]
@@ -13,6 +12,7 @@ from confluent_kafka import TopicPartition  # type: ignore[import]
 from support.checks import TIMEOUT, must
 from support.kafka_brokers import audit_passes, consumer, create_topic, kafka_node, produce, take
 from support.programs import Node, in_one_line, parse_bin, read_directory
+from support.seeds import seeded_random
 
 
 def traces_a_record(node: Node) -> None:
@@ -33,7 +33,7 @@ def traces_a_record(node: Node) -> None:
 
 def finds_unordered_times(node: Node) -> None:
     """The records take several retention marks, and the node restarts, so that those come from a checkpoint."""
-    draw = random.Random(1)
+    draw = seeded_random()
     now = int(time.time() * 1000)
     times = [now + (number - 300) * 10_000 + draw.randrange(-900_000, 900_000) for number in range(600)]
     create_topic(node.kafka, "times")

@@ -1,9 +1,12 @@
 // How many of its repetitions a random test runs. `./check --long` runs all of them.
 #pragma once
 
+#include <catch2/catch.hpp>
+
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
+#include <ranges>
 
 namespace waybill::test {
 
@@ -15,6 +18,12 @@ namespace waybill::test {
   return percent != nullptr
              ? std::max<std::uint64_t>(all * std::strtoull(percent, nullptr, 10) / 100, 1)
              : all;
+}
+
+/// So many seeds, which differ for each seed of the run. For the usual one, they begin at 0.
+[[nodiscard]] inline auto seeds(std::uint64_t count) {
+  const std::uint64_t first = (std::uint64_t{Catch::rngSeed()} - 1) * count;
+  return std::views::iota(first) | std::views::take(count);
 }
 
 } // namespace waybill::test

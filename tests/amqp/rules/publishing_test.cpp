@@ -2,6 +2,7 @@
 #include "actors/rules/delivery/producers.hpp"
 #include "actors/rules/delivery/publish_lane.hpp"
 #include "net/amqp/rules/confirm_window.hpp"
+#include "tests/support/histories.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -144,7 +145,7 @@ TEST_CASE("a confirm with multiple never covers an open or a failed publish") {
 
 TEST_CASE("whatever gets lost, a lane stores each confirmed message once and in order") {
   std::size_t confirmed = 0, given_up = 0;
-  for (unsigned seed = 1; seed <= 300; ++seed) {
+  for (const auto seed : test::seeds(300)) {
     INFO("seed " << seed);
     std::mt19937 random{seed};
     lane_scene s;

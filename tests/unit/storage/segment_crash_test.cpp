@@ -1,4 +1,5 @@
 // Power cuts, kills and failed syncs around a commit.
+#include "tests/support/histories.hpp"
 #include "tests/unit/storage/segment_support.hpp"
 
 namespace waybill {
@@ -11,7 +12,7 @@ using test::tail;
 TEST_CASE("a commit of which any sectors reach the disk is whole or absent", "[segments][crash]") {
   const auto before = GENERATE(held_before::zeros, held_before::another_segment);
   std::size_t absent = 0;
-  for (std::uint64_t seed = 0; seed < 24; ++seed) {
+  for (const auto seed : test::seeds(24)) {
     CAPTURE(static_cast<int>(before), seed);
     journal_scene s{before};
     s.store.write({s.one.next(), s.other.next()});
@@ -83,7 +84,7 @@ TEST_CASE("what a start finds in memory alone is synced before anybody hears of 
 
 TEST_CASE("a frame that a start has not found does not turn up after a power cut",
           "[segments][crash]") {
-  for (std::uint64_t seed = 0; seed < 16; ++seed) {
+  for (const auto seed : test::seeds(16)) {
     CAPTURE(seed);
     journal_scene s;
     s.store.write({s.one.next()});

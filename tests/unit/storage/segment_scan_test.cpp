@@ -186,7 +186,7 @@ TEST_CASE("a body that holds a copy of its own segment is a body", "[segments]")
 
 TEST_CASE("a torn write is never called damage, and takes no confirmed frame", "[segments]") {
   std::map<bool, std::uint64_t> kept;
-  for (std::uint64_t seed = 0; seed < test::histories(3'000); ++seed) {
+  for (const auto seed : test::seeds(test::histories(3'000))) {
     CAPTURE(seed);
     random_segment s{seed};
     const auto found = s.image.scan(s.ends[s.random() % s.ends.size()]);
@@ -202,7 +202,7 @@ TEST_CASE("a torn write is never called damage, and takes no confirmed frame", "
 
 TEST_CASE("damage is found wherever the mark or a later frame tells of it", "[segments]") {
   std::uint64_t by_later_frame = 0;
-  for (std::uint64_t seed = 0; seed < test::histories(3'000); ++seed) {
+  for (const auto seed : test::seeds(test::histories(3'000))) {
     CAPTURE(seed);
     random_segment s{seed};
     if (s.confirmed == 0)

@@ -78,7 +78,7 @@ TEST_CASE("damage to any file is named, or harmless, or the end of a log", "[sto
     const bool has_enough = std::min(verdicts["refused"], verdicts["named"]) > histories(200);
     return std::min<std::uint64_t>(histories(has_enough ? 1'000 : 1'500), 1'000);
   };
-  for (std::uint64_t seed = 0; seed < planned(); ++seed) {
+  for (const auto seed : test::seeds(planned())) {
     std::mt19937_64 random{seed};
     const bool checkpointed = random() % 2 == 0;
     fault_env env;
@@ -113,7 +113,7 @@ TEST_CASE("damage to any file is named, or harmless, or the end of a log", "[sto
 }
 
 TEST_CASE("a write that lands on another file is found out", "[storage_faults]") {
-  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+  for (const auto seed : test::seeds(100)) {
     CAPTURE(seed);
     std::mt19937_64 random{seed};
     fault_env env;
@@ -145,7 +145,7 @@ TEST_CASE("a tail of zeros or garbage is named or cut, and takes nothing that wa
           "[storage_faults]") {
   std::uint64_t served = 0;
   std::uint64_t refused = 0;
-  for (std::uint64_t seed = 0; seed < histories(300); ++seed) {
+  for (const auto seed : test::seeds(histories(300))) {
     constexpr std::array modes{tail::zeros, tail::garbage, tail::pages};
     std::mt19937_64 random{seed};
     fault_env env;

@@ -8,7 +8,7 @@ namespace waybill::test {
 TEST_CASE("for every acknowledged entry there is a sync before that covers it",
           "[storage_faults]") {
   std::uint64_t receipts = 0;
-  for (std::uint64_t seed = 0; seed < 20; ++seed) {
+  for (const auto seed : test::seeds(20)) {
     CAPTURE(seed);
     fault_env env{{.keep_log_contents = true}};
     store_history history{env, seed};
