@@ -4,10 +4,10 @@ import math
 import time
 
 from clients import Reading, Refused
-from oracle import ACKED, COMPACTED, CONFIRMED, DEAD, DELETED, QUEUE, VISITOR, Finding, Group, Topic
+from oracle import ACKED, COMPACTED, CONFIRMED, DEAD, DELETED, QUEUE, VISITOR, Finding, Group, Topic, is_kafka
 from steps.backing_up import restore
-from steps.consuming import protocol_for, read
-from steps.declaring import set_group
+from steps.consuming import MIRROR, consume, copy, protocol_for, read
+from steps.declaring import COPY_GROUP, set_group
 from steps.mistaking import undo_all
 from steps.publishing import LARGE, decide, publish
 from steps.transacting import LEDGER, await_outcomes, end_transaction
@@ -153,12 +153,21 @@ def check_trash(world: World) -> None:
         raise Finding("not in the trash", f"these were discarded and cannot be restored: {discarded}")
 
 
+def restart_kafka_consumers(world: World) -> None:
+    """Each closes after one record, with the rest of the log prefetched."""
+    for topic in list(world.oracle.topics.values()):
+        for group in filter(is_kafka, list(topic.groups)):
+            consume(world, topic, group, count=1, auto_commits=True)
+
+
 def publish_later(world: World, to_queues: bool) -> None:
     """Whatever has happened to a topic, it must still serve all its groups."""
     world.counter = itertools.count(LATER_NUMBER + 500 * to_queues)
     for topic in [each for each in world.oracle.topics.values() if bool(each.kind) == to_queues]:
         for key in LATER_KEYS[:topic.partitions + 2 * (topic.partitions > 1)]:
             publish(world, topic, "amqp" if to_queues else "kafka" if world.kafka else "http", key=key)
+        if f"{MIRROR}-{topic.name}" in world.oracle.topics and COPY_GROUP in topic.groups:
+            copy(world, topic)
     world.apply_settings()
 
 
@@ -167,6 +176,7 @@ def finish(world: World, features: set[str], ended: float) -> tuple[set[int], se
     held = settle_down(world, ended)
     if "trash" in features:  # a purge spares what a vanished HTTP consumer holds, and no debt makes the drain wait for that
         time.sleep(max(0, (ended if world.original else time.monotonic()) + LEASE + 1 - time.monotonic()))
+    restart_kafka_consumers(world)
     publish_later(world, to_queues=False)
     if world.is_waybill:
         add_latecomers(world, "latecomer", False)

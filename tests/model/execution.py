@@ -1,13 +1,14 @@
 """Carries out a plan on Waybill and its twin, repeats it on RabbitMQ or Kafka if they can, and shrinks one that fails."""
 import contextlib
 import dataclasses
+import functools
 import inspect
 import itertools
 import tempfile
 import time
 import traceback
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import features
@@ -23,7 +24,7 @@ from steps.mistaking import undo_all
 from support.cluster import Cluster
 from support.network import Loopback, Namespaces, Network
 from support.zookeeper import ZOOKEEPER
-from twin import Difference, Twins
+from twin import Delivery, Difference, Twins
 from world import FLAGS, Kafka, RabbitMQ, World
 
 LOOPBACK, TWIN_LOOPBACK = Loopback(), Loopback()
@@ -124,7 +125,8 @@ def blaming_the_twin() -> Iterator[None]:
         raise Finding(finding.kind, f"on the twin: {finding.text}") from None
 
 
-def play_on_twins(twins: Twins, plan: Plan) -> None:
+def play_on_twins(twins: Twins, plan: Plan) -> tuple[set[Delivery], set[Delivery]]:
+    """@returns what the original and the twin have delivered at the end"""
     for number, step in enumerate(plan.steps, 1):
         take(twins.original, number, step)
         with blaming_the_twin():
@@ -133,9 +135,20 @@ def play_on_twins(twins: Twins, plan: Plan) -> None:
     ended = time.monotonic()
     _, ours = finish(twins.original, plan.features, ended)
     with blaming_the_twin():
-        _, theirs = finish(twins.twin, plan.features, ended)
-    twins.compare_deliveries(ours, theirs)
-    twins.compare_new_groups("at the end")
+        return ours, finish(twins.twin, plan.features, ended)[1]
+
+
+def compare_all(*comparisons: Callable[[], None]) -> None:
+    """One difference must not hide the others, which often explain it."""
+    found = []
+    for compare in comparisons:
+        try:
+            compare()
+        except Difference as difference:
+            found.append(difference)
+    if found:
+        found[0].text = "\n".join(each.text for each in found)
+        raise found[0]
 
 
 def compare_with_kafka(world: World, broker: Kafka, plan: Plan) -> None:
@@ -144,12 +157,12 @@ def compare_with_kafka(world: World, broker: Kafka, plan: Plan) -> None:
     play(other, plan)
     stored = {each.number for topic in world.oracle.topics.values() for each in topic.messages
               if each.state == CONFIRMED and each.number not in topic.superseded()}
-    if missing := {(group.split(".")[0], number) for _, group, number in other.reached - world.reached if number in stored}:
-        raise Difference("unlike Kafka", "only Kafka has delivered these", missing)
-    values = {(key, settings.described(other, topic).get(key), settings.described(world, topic).get(key))
-              for topic, key in other.configs & world.configs if world.interface == "kafka"}
-    if unlike := {(key, f"Kafka: {theirs}", f"Waybill: {ours}") for key, theirs, ours in values if theirs != ours}:
-        raise Difference("unlike Kafka", "these settings differ", unlike)
+    missing = {(group.split(".")[0], number) for _, group, number in other.reached - world.reached if number in stored}
+    unlike = {(*each, f"Kafka: {other.descriptions[each]}", f"Waybill: {text}") for each, text in world.descriptions.items()
+              if world.interface == "kafka" and other.descriptions.get(each, text) != text}
+    if missing or unlike:
+        raise Difference("unlike Kafka", "Kafka describes these settings differently" if unlike else
+                         "only Kafka has delivered these", unlike or missing)
 
 
 def with_own_names(plan: Plan) -> Plan:
@@ -181,19 +194,18 @@ class Result:
 
 
 def execute_once(setup: Setup, plan: Plan, result: Result) -> None:
-    if setup.kafka and "only_kafka" in plan.features:
+    if kafka := setup.kafka if "only_kafka" in plan.features else None:
         plan, result.compared_with = with_own_names(plan), "Kafka"
     is_cut = plan.nodes > 1 and any(each.name == "cut_off" for each in plan.steps)
     with on_waybill(setup, plan.nodes, Namespaces([*"123", ZOOKEEPER]) if is_cut else LOOPBACK, plan.interfaces[0]) as world, \
             on_waybill(setup, 1, TWIN_LOOPBACK, plan.interfaces[1]) as twin:
         twins = Twins(world, twin)
-        play_on_twins(twins, plan)
+        delivered = play_on_twins(twins, plan)
         result.pairs = {pair for met in world.met.values() for pair in features.pairs_of(met - features.SHAPES)}
         result.confirmed = len({debt.message.number for _, debt in world.oracle.debts() if debt.message.state == CONFIRMED})
-        if setup.kafka and result.compared_with == "Kafka":
-            compare_with_kafka(world, setup.kafka, plan)
-        twins.compare_later()
-        twins.compare_settings()
+        compare_all(*[functools.partial(compare_with_kafka, world, kafka, plan)] if kafka else [],
+                    lambda: twins.compare_deliveries(*delivered), lambda: twins.compare_new_groups("at the end"),
+                    twins.compare_settings, twins.compare_later)
     if setup.rabbitmq and plan.features <= features.OF_AMQP:
         result.compared_with = "RabbitMQ"
         with on_rabbitmq(setup.rabbitmq) as other:

@@ -206,12 +206,18 @@ class Topic:
         debts = self.groups[name].debts
         is_certain = any(debt.excuses == {f"purge {self.name}/{name}"} and debt.message.state == CONFIRMED
                          and not debt.may_be_gone for debt in debts.values())
-        for number, debt in debts.items():
-            if FILTER in debt.excuses and not is_certain:
-                debt.may_be_gone = True
-                self.unread.debts.pop(number, None)
+        if not is_certain:
+            self.restore_filtered(name)
+        for debt in debts.values():
             if debt.message.state != UNDECIDED:
                 debt.excuses.discard(f"purge {self.name}/{name}")
+
+    def restore_filtered(self, name: str) -> None:
+        """They are appended for this group alone, and wait for no new one."""
+        for number, debt in self.groups[name].debts.items():
+            if FILTER in debt.excuses:
+                debt.may_be_gone = True
+                self.unread.debts.pop(number, None)
 
     def seek_to_end(self, name: str) -> None:
         self.groups[name].excuse(f"seek {self.name}/{name}")

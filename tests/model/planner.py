@@ -19,9 +19,10 @@ PAIRS = features.pairs_of(features.ALL)
 random.Random(0).shuffle(PAIRS)
 AMQP_PAIRS = [pair for pair in PAIRS if features.OF_AMQP.issuperset(pair)]
 MISTAKE_PAIRS = [pair for pair in PAIRS if "mistakes" in pair and not set(pair) & {*features.OF_CLUSTERS, *features.OF_QUEUES}]
+FAULT_PAIRS = [pair for pair in PAIRS if set(pair) & set(features.FAULTS) and set(pair) & {"mistakes", "queues"}]
 KAFKA_PAIRS = [pair for pair in PAIRS if features.OF_KAFKA.issuperset(pair)]
 # Seeds take turns. Runs with only AMQP or only Kafka's protocol cost little, and can be compared with those brokers.
-TURNS = [PAIRS, AMQP_PAIRS, MISTAKE_PAIRS, KAFKA_PAIRS, AMQP_PAIRS, MISTAKE_PAIRS]
+TURNS = [PAIRS, AMQP_PAIRS, MISTAKE_PAIRS, KAFKA_PAIRS, AMQP_PAIRS, MISTAKE_PAIRS, FAULT_PAIRS, MISTAKE_PAIRS]
 STRIDE = len(TURNS)
 
 
@@ -45,6 +46,7 @@ def choose_features(chance: random.Random, required: set[str], excluded: set[str
         required, allowed = required | {"queues"}, allowed & features.OF_AMQP
     if is_kafka := turn is KAFKA_PAIRS and required <= features.OF_KAFKA and "kafka" not in excluded:
         required, allowed = required | {"kafka"} | {"settings"} - excluded, allowed & features.OF_KAFKA
+        allowed -= {each for each in ("defaults", "large") if chance.random() < 0.6} - required
 
     def add(feature: str) -> None:
         chosen.add(feature)
@@ -68,7 +70,7 @@ def choose_features(chance: random.Random, required: set[str], excluded: set[str
     add_some(features.PROTOCOLS, 1, 2, 2)
     add_some(features.HABITS, 1, 1, 2)
     add_some(features.PROPERTIES, 1, 2)
-    add_some(features.OPERATIONS, 0, 1, 2)
+    add_some(features.OPERATIONS, *[1, 2, 3] if turn is MISTAKE_PAIRS else [0, 1, 2])
     add_some(["mistakes"], 0, 1)
     add_some(["settings", "compaction", "keep"], *[0, 1, 2] * ("mistakes" in chosen), 0)
     add_some([each for each in features.FAULTS if turn is not MISTAKE_PAIRS or each not in features.OF_CLUSTERS], 0, 0, 0, 1)
@@ -115,7 +117,12 @@ class Planner(stateful.RuleBasedStateMachine):
         for parameter, choice in KINDS[name].choices.items():
             if (value := data.draw(choice.strategy(self.plan.features))) != parameters[parameter].default:
                 arguments[parameter] = value
-        self.plan.steps.append(Step(name, arguments))
+        steps = [Step(name, arguments)]
+        if name.endswith("_by_mistake") and "group" in parameters and data.draw(strategies.booleans()):
+            # A mistake hurts most if its group is behind the others, and business goes on.
+            topic, group = arguments["topic"], arguments.get("group", parameters["group"].default)
+            steps = [Step("go_on", {"topic": topic, "idle": group}), *steps, Step("go_on", {"topic": topic})]
+        self.plan.steps += steps
 
     def teardown(self) -> None:
         """Hypothesis begins with short runs."""

@@ -1,6 +1,7 @@
 """The product's tables of settings, and the interfaces through which a setting can be changed."""
 import dataclasses
 import json
+import math
 import re
 import subprocess
 from pathlib import Path
@@ -31,6 +32,7 @@ class Row:
     high: int
     choices: str
     takes_default: bool
+    risk: str  # which change lets more messages go
 
     def values(self) -> list[Any]:
         """None of them discards a message while a run lasts. The first differs from the default, if any does."""
@@ -41,9 +43,13 @@ class Row:
         if self.type in ("text", "list"):
             return [self.usual] * bool(self.usual)
         if self.type == "fraction":
-            return [max(self.low, 1)]
+            return [max(self.low, 0.25)]
         is_time = self.type == "duration" or self.key.endswith(".ms")
         return [*[HOUR] * is_time, min(WEEKS, self.high), *map(int, self.usual.split())]
+
+    def lets_more_go(self, value: int, than: int) -> bool:
+        return {"when lower": value < than, "when tighter": 0 < value < (than or math.inf), "when on": value > than}.get(
+            self.risk, False)
 
     def is_about_retention(self) -> bool:
         return re.fullmatch(r"cleanup\.policy|retention\.\w+", self.key) is not None or self.owner == "topic" and bool(self.name)
@@ -100,7 +106,18 @@ def described(world: World, topic: str) -> dict[str, str]:
     """As Kafka's clients see it."""
     found: dict[str, str] = {}
     world.insist(lambda: found.update(kafka_admin.describe(world.address("kafka"), topic)), kafka_admin.MISSING)
+    if found.get("cleanup.policy") == "compact":  # it then keeps without a limit, whatever is stored
+        found.pop("waybill.keep.ms", None)
     return {key: value for key, value in found.items() if key != OF_REPLICAS}
+
+
+def in_effect(world: World, topic: str) -> dict[str, int]:
+    """The topic's named settings, as numbers."""
+    found: dict[str, Any] = {}
+    world.insist(lambda: found.update(world.native().call("topic", "describe", topic)[0]))
+    found["compact"] = "compact" in found.get("kafka_configs", {}).get("cleanup.policy", "")
+    return {row.name: int(value) for row in ROWS.values() if row.owner == "topic" and row.name
+            and (value := found.get(row.name, found.get(f"{row.name}_ms"))) is not None}
 
 
 def apply(world: World, definitions: dict[str, Any]) -> None:
@@ -112,10 +129,11 @@ def over_http(world: World, method: str, path: str, body: dict[str, Any]) -> Non
 
 
 def copy_description(world: World, topic: str, flags: list[str]) -> None:
-    """As tools do that mirror or clone topics."""
-    world.native().call("topic", "create", TEMPLATE, "--like", topic)
+    """As tools do that mirror topics. Without `flags`, the description is that of a new topic."""
+    world.native().call("topic", "create", TEMPLATE, *["--like", topic] * bool(flags))
     try:
-        world.native().call("topic", "set", TEMPLATE, *flags)
+        if flags:
+            world.native().call("topic", "set", TEMPLATE, *flags)
         kafka_admin.replace(world.address("kafka"), topic, kafka_admin.describe(world.address("kafka"), TEMPLATE))
     finally:
         world.native().call("topic", "delete", TEMPLATE, "--yes", "--permanent")
@@ -127,8 +145,10 @@ def create_topic(world: World, topic: Topic, *flags: str) -> None:
             over_http(world, "PUT", topic.name, {"partitions": topic.partitions})
         elif world.interface == "definitions":
             apply(world, {"topics": [{"topic": topic.name, "partitions": topic.partitions}]})
-        elif world.interface == "kafka":
+        elif world.interface in ("kafka", "copied"):
             kafka_admin.create(world.address("kafka"), topic.name, topic.partitions)
+            if world.interface == "copied":
+                copy_description(world, topic.name, [])
         else:
             world.native().call("topic", "create", topic.name, "--if-not-exists", "--partitions", topic.partitions, *flags)
     world.insist(request, ())

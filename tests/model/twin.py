@@ -11,6 +11,7 @@ from typing import Any
 import settings
 from ending import drain_group
 from oracle import COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
+from steps.consuming import MIRROR
 from world import World
 
 Delivery = tuple[str, str, int]  # topic, group, message
@@ -62,16 +63,24 @@ class Twins:
 
     def topics(self) -> list[tuple[Topic, Topic]]:
         return [(topic, self.twin.oracle.topics[name]) for name, topic in self.original.oracle.topics.items()
-                if name in self.twin.oracle.topics and not topic.kind]
+                if name in self.twin.oracle.topics and not topic.kind and self.is_compared(name)]
+
+    def is_compared(self, topic: str) -> bool:
+        """`copy` stops when its group has been moved back, and leaves the rest in the source."""
+        return not (topic.startswith(MIRROR) and self.has_diverged)
 
     def compare_settings(self) -> None:
-        """The reversal of a topic's setting may keep more than before, so then only messages are compared."""
+        """After a reversal or a restore a topic may keep more than before, but never less."""
         def all_of(world: World, topic: Topic, groups: set[str]) -> set[tuple[str, str, str]]:
             definitions = {group: settings.exported(world, topic.name, group) for group in groups}
             definitions[topic.name] = {} if self.original.keeps_more else settings.described(world, topic.name)
             return {(owner, name, str(value)) for owner, each in definitions.items() for name, value in each.items()}
 
         for topic, other in self.topics():
+            now, wanted = settings.in_effect(self.original, topic.name), settings.in_effect(self.twin, other.name)
+            if risky := {(name, now[name], wanted[name]) for name in now.keys() & wanted.keys()
+                         if settings.ROWS["topic", name].lets_more_go(now[name], wanted[name])}:
+                raise Difference("unlike settings", "the original lets more go than its twin", risky)
             groups = topic.configured & other.configured & topic.groups.keys() & other.groups.keys()
             ours, theirs = all_of(self.original, topic, groups), all_of(self.twin, other, groups)
             if ours != theirs:
@@ -88,10 +97,13 @@ class Twins:
     def compare_deliveries(self, ours: set[Delivery], theirs: set[Delivery]) -> None:
         """What one has delivered at the end, the other must have delivered at some time."""
         def drained(world: World) -> set[tuple[str, str]]:
-            return {(name, group) for name, topic in world.oracle.topics.items() for group in [*topic.groups, *topic.visitors]}
+            """A restore gives a Kafka group that has never committed a position, so that it does not start in history."""
+            return {(name, group) for name, topic in world.oracle.topics.items()
+                    for group in [*topic.groups, *(() if self.original.last_undo else topic.visitors)]}
 
         # A fault may have ended a consumer. What a group that starts at the end gets of earlier records is chance.
-        shared = {each for each in drained(self.original) & drained(self.twin) if not each[1].startswith(f"{VISITOR}late")}
+        shared = {each for each in drained(self.original) & drained(self.twin)
+                  if self.is_compared(each[0]) and not each[1].startswith(f"{VISITOR}late")}
         for world in self.original, self.twin:
             self.exempt |= by_chance(world, self.has_diverged)
         settled_by_one = {each[2] for each in self.original.reached ^ self.twin.reached if each[1].startswith(VISITOR)} | {

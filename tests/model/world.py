@@ -70,6 +70,7 @@ class World:
         self.has_replaced_zookeeper = False
         self.has_jumped = False  # timestamps may stand still since
         self.was_disturbed = False
+        self.has_shared_queues = False
         self.was_repeated = False  # the last request of `insist`
         self.history: list[tuple[float, Oracle]] = []  # after each step since the first backup
         self.backed_up = 0  # how much of `history` the archive has
@@ -79,7 +80,8 @@ class World:
         self.last_undo = 0  # a number above those of all earlier messages
         self.keeps_more = False  # than the twin, perhaps, because a setting was reversed or restored
         self.clock_error = 0  # seconds by which a node may be wrong
-        self.configs: set[tuple[str, str]] = set()  # the topics' settings that were given and accepted
+        self.configs: dict[str, set[str]] = {}  # by topic, the settings that were given and accepted
+        self.descriptions: dict[tuple[int, str], str] = {}  # of those, after each change
 
     @property
     def is_reference(self) -> bool:
@@ -96,6 +98,7 @@ class World:
         """Each time, since a queue may have been declared anew. Without it, Kafka's clients find no topic."""
         for queue in self.oracle.topics.values():
             if queue.kind and not queue.is_exclusive:
+                self.has_shared_queues = True
                 with contextlib.suppress(Refused):
                     self.native().call("topic", "set", queue.name, "--shared", timeout=2)
 

@@ -50,6 +50,10 @@ def create(addresses: str, topic: str, partitions: int) -> None:
     check(code * (code != EXISTS), detail)
 
 
+def delete(addresses: str, topic: str) -> None:
+    check(ask(addresses, admin.DeleteTopicsRequest[1]([topic], TIMEOUT * 1000)).topic_error_codes[0][1], topic)
+
+
 def grow(addresses: str, topic: str, partitions: int) -> None:
     check(*ask(addresses, admin.CreatePartitionsRequest[0]([(topic, (partitions, None))], TIMEOUT * 1000, False))
           .topic_errors[0][1:])

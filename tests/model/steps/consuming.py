@@ -202,6 +202,7 @@ def copy(world: World, topic: Topic, own_group: bool = False) -> bool:
     is_complete = False
     with contextlib.suppress(Refused):
         is_complete = world.native().run("copy", topic.name, name, "--group", COPY_GROUP, timeout=1).returncode == 0
+    is_complete &= not world.mistakes  # it cannot know of what is in the trash
     world.apply_settings()
     world.oracle.copy(topic, COPY_GROUP, world.oracle.topics[name].groups[MIRROR_GROUP], is_complete)
     return bool(topic.groups[COPY_GROUP].debts)

@@ -193,7 +193,7 @@ def topic_rows(features: set[str]) -> Any:
     return strategies.sampled_from([True, True, True, False]).flatmap(rows)
 
 
-@step("settings", "topics", weight=8, on_kafka=True, setting=Drawn(topic_rows))
+@step("settings", "topics", weight=14, on_kafka=True, setting=Drawn(topic_rows))
 def set_row(world: World, topic: Topic, setting: tuple[str, Any]) -> bool:
     """The oracle promises nothing for it, and leaves its effect to the twin."""
     name, value = setting
@@ -203,7 +203,10 @@ def set_row(world: World, topic: Topic, setting: tuple[str, Any]) -> bool:
     world.note_dead_letters(topic)
     topic.keep(False, False)
     if is_accepted := settings.change_topic(world, topic, {name: value}, settings.INVALID):
-        world.configs.add((topic.name, name))
+        world.configs.setdefault(topic.name, set()).add(name)
+        number = next(world.counter)
+        world.descriptions |= {(number, key): text for key, text in settings.described(world, topic.name).items()
+                               if key in world.configs[topic.name]}
     return is_accepted
 
 

@@ -13,7 +13,9 @@ from oracle import CONFIRMED, DEAD, LASTING, QUEUE, RETENTION, UNDECIDED, Debt, 
 from steps import GROUP, Choice, Drawn, Hint, step
 from steps.administering import knows, on_channel
 from steps.backing_up import CLOCK_MARGIN, TIMEOUT, lose_everything, start_from, take_over, update_standby
-from steps.declaring import set_group, topic_rows
+from steps.consuming import consume, copy
+from steps.declaring import COPY_GROUP, set_group, topic_rows
+from steps.publishing import publish
 from steps.transacting import end_transaction
 from world import MISSING, World
 
@@ -49,11 +51,30 @@ def undo(world: World, oldest: bool = False) -> None:
 
 
 def undo_all(world: World) -> None:
+    oldest = len(world.mistakes) > 2  # either order must work
     while world.mistakes:
-        undo(world)
+        undo(world, oldest)
+
+
+@step("mistakes", weight=3, after="publish", assists=True, keeps_mistakes=True, idle=GROUP, key=Choice("a", "b", "c"))
+def go_on(world: World, topic: Topic, idle: str = "", key: str = "a") -> None:
+    """Business as usual: messages come, and every group but `idle` works them off."""
+    for group in [QUEUE if topic.kind else "billing", idle] if not (world.original or world).mistakes else ():
+        if group and group not in topic.groups:
+            set_group(world, topic, group)
+    publish(world, topic, "amqp", count=3, key=key)
+    for group in [each for each in topic.groups if each not in (idle, topic.broadcast)]:
+        if group == COPY_GROUP:
+            copy(world, topic)
+        else:
+            consume(world, topic, group, "amqp")
 
 
 def restore(world: World, topic: str, group: str) -> None:
+    """It also appends what the group has filtered."""
+    if group in world.oracle.topics[topic].groups:
+        world.apply_settings()
+        world.oracle.topics[topic].restore_filtered(group)
     for _ in range(RESTORES_MAX):
         if not world.command("trash", "restore", topic, "--group", group, refusals=NOTHING_LEFT):
             break
@@ -108,6 +129,7 @@ def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", ex
     if not choose(world, topic, group) or group == QUEUE:
         return False
     expires &= not is_kafka(group) and len(topic.groups) > 1 and not world.mistakes and has_backlog(topic, group)
+    expires &= group not in topic.configured  # a consumer that returns creates it with its own settings
     topic.groups[group].excuse(DEAD, world.dead_letters(topic, group))
     if expires:
         settings.change_group(world, topic, group, {"expires": EXPIRY * 1000})
@@ -169,7 +191,7 @@ def age_by_mistake(world: World, topic: Topic) -> bool:
     return True
 
 
-@step("mistakes", "topics", weight=3, keeps_mistakes=True, setting=Drawn(topic_rows))
+@step("mistakes", "topics", weight=3, setting=Drawn(topic_rows))
 def set_by_mistake(world: World, topic: Topic, setting: tuple[str, object]) -> bool:
     """Kafka's settings stand for several of Waybill's, so their reversal sets back all that has changed."""
     name, value = setting

@@ -52,21 +52,25 @@ def publish(world: World, topic: Topic, via: str = "native", node: int = 0, coun
     return {feature for feature, value in used.items() if not value}
 
 
-@step("queues", weight=2, keeps_mistakes=True, node=NODE)
+@step("queues", weight=3, keeps_mistakes=True, node=NODE)
 def bind_and_publish(world: World, topic: Topic, node: int = 0) -> bool:
-    """At two nodes. Another queue takes the message too, so the publisher's node has no reason to doubt its routes."""
+    """It binds at one node, and publishes at the others. Another queue takes the messages too, so the publisher's node has
+    no reason to doubt its routes."""
     if not topic.kind or topic.is_exclusive or world.oracle.policies:  # a policy could forward from the other queue
         return False
-    message = Message(next(world.counter), time.time(), "", 8, "", math.inf, in_turn=False)
-    batch, key = Batch(topic.name, [message], "", "", 0, 0, 0, False, False), f"rebound-{message.number}"
-    with contextlib.suppress(Refused), contextlib.closing(world.connect(node)) as binder, \
-            contextlib.closing(world.connect(node + 1)) as publisher, amqp.guarded():
-        channel = publisher.pika.channel()
-        channel.queue_bind(channel.queue_declare("", exclusive=True).method.queue, amqp.EXCHANGE, key)
-        binder.pika.channel().queue_bind(topic.name, amqp.EXCHANGE, key)
-        topic.add(message)
-        publisher.publish(batch, True, key)
-    return message.state == CONFIRMED
+    messages = [Message(next(world.counter), time.time(), "", 8, "", math.inf, in_turn=False) for _ in range(2)]
+    key = f"rebound-{messages[0].number}"
+    with contextlib.suppress(Refused), contextlib.ExitStack() as cleanup:
+        binder, *publishers = (cleanup.enter_context(contextlib.closing(world.connect(node + each))) for each in range(3))
+        with amqp.guarded():
+            channel = binder.pika.channel()
+            channel.queue_bind(channel.queue_declare("", exclusive=True).method.queue, amqp.EXCHANGE, key)
+            channel.queue_bind(topic.name, amqp.EXCHANGE, key)
+        for publisher, message in zip(publishers, messages):
+            topic.add(message)
+            with contextlib.suppress(Refused):
+                publisher.publish(Batch(topic.name, [message], "", "", 0, 0, 0, False, False), True, key)
+    return any(each.state == CONFIRMED for each in messages)
 
 
 def send(world: World, topic: Topic, via: str, node: int, batch: Batch) -> None:
