@@ -90,7 +90,7 @@ std::string newest(const fault_env& env, file_kind kind) { return env.files({kin
 
 TEST_CASE("synced writes survive power cuts; others are whole or absent", "[fault_env]") {
   std::map<tail, std::uint64_t> refused;
-  for (const auto seed : test::seeds(histories(1'000))) {
+  for (std::uint64_t seed = 0; seed < histories(1'000); ++seed) {
     CAPTURE(seed);
     std::mt19937_64 random{seed};
     const auto mode = static_cast<tail>(seed % static_cast<std::uint64_t>(tail::drawn));
@@ -125,7 +125,7 @@ TEST_CASE("synced writes survive power cuts; others are whole or absent", "[faul
 
 TEST_CASE("LevelDB cuts a torn tail in silence, and refuses most others", "[fault_env]") {
   std::map<std::pair<tail, std::string>, int> answers;
-  for (const auto seed : test::seeds(600)) {
+  for (std::uint64_t seed = 0; seed < 600; ++seed) {
     CAPTURE(seed);
     const auto mode = static_cast<tail>(seed % static_cast<std::uint64_t>(tail::drawn));
     fault_env env;
@@ -248,7 +248,7 @@ TEST_CASE("a flipped bit of a log is found, unless it lengthens a record in the 
           "[fault_env]") {
   std::uint64_t found = 0;
   std::uint64_t silent = 0;
-  for (const auto seed : test::seeds(300)) {
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
     CAPTURE(seed);
     std::mt19937_64 random{seed};
     fault_env env;

@@ -78,7 +78,7 @@ TEST_CASE("damage to any file is named, or harmless, or the end of a log", "[sto
     const bool has_enough = std::min(verdicts["refused"], verdicts["named"]) > histories(200);
     return std::min<std::uint64_t>(histories(has_enough ? 1'000 : 1'500), 1'000);
   };
-  for (const auto seed : test::seeds(planned())) {
+  for (std::uint64_t seed = 0; seed < planned(); ++seed) {
     std::mt19937_64 random{seed};
     const bool checkpointed = random() % 2 == 0;
     fault_env env;
@@ -113,7 +113,7 @@ TEST_CASE("damage to any file is named, or harmless, or the end of a log", "[sto
 }
 
 TEST_CASE("a write that lands on another file is found out", "[storage_faults]") {
-  for (const auto seed : test::seeds(100)) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
     CAPTURE(seed);
     std::mt19937_64 random{seed};
     fault_env env;
