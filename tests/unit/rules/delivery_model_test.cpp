@@ -497,36 +497,43 @@ void history::drain() {
 
 TEST_CASE("the rules of delivery do what the plain reference does, whatever happens",
           "[delivery][model]") {
-  const std::uint64_t seed = Catch::rngSeed();
   sightings seen;
-  for (std::uint64_t i = 0; i < test::histories(400); ++i) {
-    INFO("seed " << seed + i);
-    history{seed + i, seen}.run(1'000);
+  const auto too_rare = [&seen] {
+    std::string names;
+    const auto want = [&names](const char* name, std::uint64_t count, std::uint64_t beyond) {
+      names += count > test::histories(beyond) ? "" : std::string{name} + ' ';
+    };
+    want("first", seen.first, 10'000);
+    want("again", seen.again, 1'000);
+    want("acked", seen.acked, 5'000);
+    want("dead", seen.dead, 500);
+    want("redriven", seen.redriven, 50);
+    want("for_others", seen.for_others, 50);
+    want("leaders", seen.leaders, 500);
+    want("held_back", seen.held_back, 500);
+    want("removed", seen.removed, 50);
+    want("taken_over", seen.taken_over, 50);
+    want("waited", seen.waited, 500);
+    want("expired", seen.expired, 500);
+    want("overdue", seen.overdue, 50);
+    want("in_order", seen.in_order, 5'000);
+    want("silent", seen.silent, 500);
+    want("passed_over", seen.passed_over, 50);
+    want("transferred", seen.transferred, 50);
+    want("in_doubt", seen.in_doubt, 10);
+    want("skipped", seen.skipped, 500);
+    want("reopened", seen.reopened, 500);
+    want("kept_back", seen.kept_back, 500);
+    want("dropped", seen.dropped, 500);
+    want("purged", seen.purged, 500);
+    return names;
+  };
+  // It goes on until the rare cases have occurred, so that it holds for any seed.
+  for (std::uint64_t i = 0; i < test::histories(too_rare().empty() ? 400 : 4'000); ++i) {
+    INFO("seed " << Catch::rngSeed() + i);
+    history{Catch::rngSeed() + i, seen}.run(1'000);
   }
-  CAPTURE(seed);
-  CHECK(seen.first > test::histories(10'000));
-  CHECK(seen.again > test::histories(1'000));
-  CHECK(seen.acked > test::histories(5'000));
-  CHECK(seen.dead > test::histories(500));
-  CHECK(seen.redriven > test::histories(50));
-  CHECK(seen.for_others > test::histories(50));
-  CHECK(seen.leaders > test::histories(500));
-  CHECK(seen.held_back > test::histories(500));
-  CHECK(seen.removed > test::histories(50));
-  CHECK(seen.taken_over > test::histories(50));
-  CHECK(seen.waited > test::histories(500));
-  CHECK(seen.expired > test::histories(500));
-  CHECK(seen.overdue > test::histories(50));
-  CHECK(seen.in_order > test::histories(5'000));
-  CHECK(seen.silent > test::histories(500));
-  CHECK(seen.passed_over > test::histories(50));
-  CHECK(seen.transferred > test::histories(50));
-  CHECK(seen.in_doubt > test::histories(10));
-  CHECK(seen.skipped > test::histories(500));
-  CHECK(seen.reopened > test::histories(500));
-  CHECK(seen.kept_back > test::histories(500));
-  CHECK(seen.dropped > test::histories(500));
-  CHECK(seen.purged > test::histories(500));
+  CHECK(too_rare() == std::string{});
 }
 
 } // namespace waybill::bench
