@@ -37,9 +37,19 @@ def expiry_in_the_trash(run: Recorder) -> None:
     run.wait(seconds=3)
 
 
+def compaction_without_the_group(run: Recorder) -> None:
+    """compaction waits for a deleted group that had no backlog"""
+    run.create_topic(name="orders")
+    run.compact(topic="orders")
+    run.consume(topic="orders")
+    run.lose_group_by_mistake(topic="orders")
+    run.publish(topic="orders", count=8, key="b")
+    run.wait(seconds=2)
+
+
 def main() -> None:
     setup = Setup(parse_bin(__doc__).resolve())
-    for case in keep_after_a_switch, end_of_compaction, expiry_in_the_trash:
+    for case in keep_after_a_switch, end_of_compaction, expiry_in_the_trash, compaction_without_the_group:
         run = Recorder()
         case(run)
         finding = execute(setup, Plan(1, set(), run.steps, ("flags", "kafka"))).finding

@@ -63,13 +63,16 @@ compaction_limit compactable_end(const groups_state& state) {
   return limit;
 }
 
-std::optional<message_offset> first_of_expired_groups(const groups_state& state) {
+std::optional<message_offset> first_of_removed_groups(const groups_state& state) {
   std::optional<message_offset> first;
-  for (const auto& [id, item] : state.trash().items())
-    if (const auto own = item.messages.first_inside(state.read().dropped_below);
-        own && item.label.terms.cause == discard_cause::group_expired &&
-        item.label.policy.value_or(group_policy{}).kind == group_kind::leases)
-      first = std::min(first.value_or(*own), *own);
+  for (const auto& [id, item] : state.trash().items()) {
+    const auto& label = item.label;
+    if (!label.policy || (label.terms.cause == discard_cause::group_expired &&
+                          label.policy->kind != group_kind::leases))
+      continue;
+    const auto own = item.messages.first_inside(state.read().dropped_below).value_or(label.log_end);
+    first = std::min(first.value_or(own), own);
+  }
   return first;
 }
 

@@ -15,9 +15,10 @@ struct compaction_limit {
 
 /// The same on every replica, so it also decides whether a piece is void.
 [[nodiscard]] compaction_limit compactable_end(const groups_state& state);
-/// The first message that the trash has for an expired group other than Kafka's. A leader compacts
-/// none from there on; replicas of the previous release would not find such a piece void.
-[[nodiscard]] std::optional<message_offset> first_of_expired_groups(const groups_state& state);
+/// The first message that a group in the trash would get if it were restored, except for Kafka's
+/// expired groups. A leader compacts none from there on; replicas of the previous release would not
+/// find such a piece void.
+[[nodiscard]] std::optional<message_offset> first_of_removed_groups(const groups_state& state);
 /// The offsets that are read from pieces.
 [[nodiscard]] offset_ranges offsets_in_pieces(const compaction_state& state);
 [[nodiscard]] tally carried_by(std::span<const piece_summary> pieces);

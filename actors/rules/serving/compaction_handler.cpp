@@ -60,7 +60,7 @@ bool compaction_handler::is_allowed() const {
 compaction_limit compaction_handler::limit() const {
   const auto& groups = context_.groups();
   auto limit = compactable_end(groups);
-  if (const auto first = first_of_expired_groups(groups); first && *first < limit.end)
+  if (const auto first = first_of_removed_groups(groups); first && *first < limit.end)
     limit = {*first, "the trash"};
   const auto& arrivals = context_.leases().arrivals();
   for (auto at = groups.timed().lower_bound(groups.compaction().horizon);

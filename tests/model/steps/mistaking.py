@@ -126,8 +126,11 @@ def skip_by_mistake(world: World, topic: Topic, group: str = "billing", seeks_ba
 def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", expires: bool = False) -> bool:
     """It is deleted, or expires. The trash gets an expired group only with messages that do not stay for the next group.
     Without history, what other groups settle meanwhile cannot come back."""
+    if (topic.name, group) in world.deleted_groups:  # a restore would bring the settings of the later deletion
+        undo_all(world)
     if not choose(world, topic, group) or group == QUEUE:
         return False
+    world.deleted_groups.add((topic.name, group))
     expires &= not is_kafka(group) and len(topic.groups) > 1 and not world.mistakes and has_backlog(topic, group)
     expires &= group not in topic.configured  # a consumer that returns creates it with its own settings
     topic.groups[group].excuse(DEAD, world.dead_letters(topic, group))
@@ -138,6 +141,7 @@ def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", ex
         world.command("group", "delete", topic.name, group, "--yes")
 
     def bring_back() -> None:
+        world.deleted_groups.remove((topic.name, group))
         restore(world, topic.name, group)
         if expires:
             settings.change_group(world, topic, group, {"expires": 0})
@@ -221,6 +225,8 @@ def leave_site(world: World) -> bool:
         world.stop_clients(topic)
     if world.is_reference or world.history or world.standbys or world.owner:
         return False
+    if world.keeps_more and len(world.cluster.nodes) > 1:  # a restored cluster might refuse the reversal of a setting
+        undo_all(world)
     world.heal()
     world.last_undo = next(world.counter)
     return True
