@@ -47,9 +47,20 @@ def compaction_without_the_group(run: Recorder) -> None:
     run.wait(seconds=2)
 
 
+def retention_in_the_trash(run: Recorder) -> None:
+    """a group that a consumer has created again gets its settings back, also if retention has passed its backlog"""
+    run.create_topic(name="orders")
+    run.prioritize_group(topic="orders")
+    run.create_group(topic="orders", group="shipping")
+    run.go_on(topic="orders", idle="billing")
+    run.lose_group_by_mistake(topic="orders")
+    run.go_on(topic="orders")
+    run.age_by_mistake(topic="orders")
+
+
 def main() -> None:
     setup = Setup(parse_bin(__doc__).resolve())
-    for case in keep_after_a_switch, end_of_compaction, expiry_in_the_trash, compaction_without_the_group:
+    for case in keep_after_a_switch, end_of_compaction, expiry_in_the_trash, compaction_without_the_group, retention_in_the_trash:
         run = Recorder()
         case(run)
         finding = execute(setup, Plan(1, set(), run.steps, ("flags", "kafka"))).finding

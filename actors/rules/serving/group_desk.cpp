@@ -294,6 +294,11 @@ bool group_desk::takes_policy(const std::string& group, const group_policy& form
          context_.groups().policy_of(group).value_or(former).kind == group_kind::leases;
 }
 
+bool group_desk::restores_policy(const trash_label& label) const {
+  const auto former = replaced_policy(label);
+  return former && takes_policy(label.group, *former);
+}
+
 std::vector<std::string> group_desk::settings_not_restored(const trash_label& label) const {
   std::vector<std::string> names;
   if (const auto former = replaced_policy(label); former && !takes_policy(label.group, *former))
@@ -307,10 +312,9 @@ std::vector<std::string> group_desk::settings_not_restored(const trash_label& la
 /// A consumer may have created the group again, with default settings.
 void group_desk::restore(const trash_label& label, const std::string& user,
                          const answer_to<void>& answer) {
-  const auto former = replaced_policy(label);
-  if (!former || !takes_policy(label.group, *former))
+  if (!restores_policy(label))
     return append_restore(label.group, label.id, user, answer);
-  auto change = with_group_settings(policy_update{}, *former);
+  auto change = with_group_settings(policy_update{}, label.policy.value_or(group_policy{}));
   change.only_if_default = true;
   set(label.group, change,
       [this, group = label.group, id = label.id, user, answer](const result<void>& done) {

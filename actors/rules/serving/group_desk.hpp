@@ -42,6 +42,8 @@ public:
   /// Creates the group if it is missing, and gives it the part of a trash item that needs no new
   /// offsets. @errors `limit_reached`
   void restore(const trash_label& label, const std::string& user, const answer_to<void>& answer);
+  /// Whether `restore` gives a group that exists again the settings of the removed one.
+  [[nodiscard]] bool restores_policy(const trash_label& label) const;
   /// Those in which a group that exists again differs from the removed one, and will go on to.
   [[nodiscard]] std::vector<std::string> settings_not_restored(const trash_label& label) const;
   /// Removes a group because of its policy's `expires`. @pre it exists, and is not changing

@@ -189,7 +189,8 @@ void trash_handler::restore(const trash_request& request, const item& of,
     answer(done);
   };
   const auto& group = of.label.group;
-  if (has_part_in_place(of) || (!group.empty() && !context_.groups().has_group(group)))
+  if (has_part_in_place(of) || groups_.restores_policy(of.label) ||
+      (!group.empty() && !context_.groups().has_group(group)))
     return groups_.restore(of.label, request.user,
                            [this, id = request.item, before = remaining_of(request.item),
                             finish](const result<void>& done) {
