@@ -533,7 +533,8 @@ TEST_CASE("the rules of delivery do what the plain reference does, whatever happ
     INFO("seed " << Catch::rngSeed() + i);
     history{Catch::rngSeed() + i, seen}.run(1'000);
   }
-  CHECK(too_rare() == std::string{});
+  CAPTURE(too_rare());
+  CHECK(too_rare().empty());
 }
 
 } // namespace waybill::bench
