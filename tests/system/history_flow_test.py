@@ -29,7 +29,9 @@ from support.zookeeper import ZOOKEEPER  # noqa: E402
 MIB = 1 << 20
 MESSAGE_BYTES = MIB // 16
 SMALL = "3"  # the node with half the disk
-SCALED = ("--storage.disk-free-min=32MiB", "--storage.write-buffer-bytes=2MiB", "--storage.generation-bytes=4MiB",
+# A follower that is catching up reports its disk at one and a half times the minimum. That margin must exceed the 16 MiB
+# which may be on their way to it.
+SCALED = ("--storage.disk-free-min=64MiB", "--storage.write-buffer-bytes=2MiB", "--storage.generation-bytes=4MiB",
           "--partitions.checkpoint-interval=200ms")
 ORDERS = [f"order-{number}" for number in range(100)]
 
@@ -56,7 +58,7 @@ def a_disk(folder: Path, size: int, on_file: bool) -> Iterator[None]:
 class Flow:
     def __init__(self, cluster: Cluster, options: argparse.Namespace) -> None:
         self.cluster, self.is_scaled = cluster, not options.default_settings
-        self.free_min = (32 if self.is_scaled else 1024) * MIB
+        self.free_min = (64 if self.is_scaled else 1024) * MIB
         self.total, self.sent = options.factor * options.disk_mib * MIB, 0
         self.count = (8 if self.is_scaled else 128) * MIB // MESSAGE_BYTES  # of a round
         self.lines = cluster.work / "lines"
@@ -177,7 +179,7 @@ def on_three_nodes(options: argparse.Namespace) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=Path, required=True, help="the build's apps folder")
-    parser.add_argument("--disk-mib", type=int, default=320)
+    parser.add_argument("--disk-mib", type=int, default=640)
     parser.add_argument("--factor", type=float, default=1.1, help="how many times that size flows")
     parser.add_argument("--nodes", type=int, choices=(1, 3), help="only that scene")
     parser.add_argument("--default-settings", action="store_true",
