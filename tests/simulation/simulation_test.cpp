@@ -48,6 +48,11 @@ TEST_CASE("whatever goes wrong, every promise is kept, and when it ends all goes
   CHECK(result.histories >= how.histories);
 }
 
+TEST_CASE("a forced leader may keep entries that were on their way to its disk", "[simulation]") {
+  const search_options how{.seed = 734'605'463, .histories = 1, .jobs = 1};
+  require_well(search(how), how);
+}
+
 /// A search that never reaches a rare case proves nothing. After its share of `how.histories`, this
 /// one continues only while one of `cases` has not occurred.
 void search_until_seen(const search_options& how, std::set<std::string> cases) {

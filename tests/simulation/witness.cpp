@@ -58,6 +58,7 @@ void witness::leader_begins(const host& at, epoch leading) const {
 }
 
 void witness::leader_applies(const host& at, epoch leading, const entry& e) {
+  take_back(at, e.index);
   if (e.index.value <= log_.size())
     return demand(log_[e.index.value - 1] == position_of(e), "a leader changes what is committed");
   demand(e.index.value == log_.size() + 1, "a leader commits behind a hole");
@@ -169,12 +170,35 @@ void witness::forced(const host& at) {
   scene_.seen.saw("leader by force");
   scene_.seen.saw("leader by force that lacks what was committed", kept < log_.size());
   given_up_.assign(log_.begin() + static_cast<std::ptrdiff_t>(kept), log_.end());
+  books_.resize(log_.size());
+  given_up_entries_.clear();
+  for (auto each = kept; each < log_.size(); ++each)
+    given_up_entries_.push_back({entries_[each], committed_in_[each], books_[each]});
   log_.resize(kept);
   entries_.resize(kept);
   committed_in_.resize(kept);
   books_.resize(kept);
   told_.clear();
   read_again();
+}
+
+/// Writes that were on their way to a forced leader's disk at its claim are part of its log.
+void witness::take_back(const host& at, log_index end) {
+  const auto copy = at.disk->copy_of(scene_.partition);
+  const auto known = log_.size();
+  while (copy && !given_up_.empty() && given_up_.front().index.value == log_.size() + 1 &&
+         given_up_.front().index < end &&
+         at.disk->holds(scene_.partition, *copy, given_up_.front())) {
+    const auto& [what, committed_in, books] = given_up_entries_.front();
+    log_.push_back(given_up_.front());
+    entries_.push_back(what);
+    committed_in_.push_back(committed_in);
+    books_.push_back(books);
+    given_up_.erase(given_up_.begin());
+    given_up_entries_.erase(given_up_entries_.begin());
+  }
+  if (log_.size() > known)
+    read_again();
 }
 
 /// What is known of messages and groups is made anew from the entries that are left.

@@ -165,6 +165,7 @@ private:
   void read_transfer(const entry& e);
   void arrives(const entry& e, producer_epoch opened, const std::vector<std::string>& texts);
   void read_again();
+  void take_back(const host& at, log_index end);
   void read_group(const entry& e);
   void read_decision(const entry& e);
   void check_unseen(const group_snapshot& end, const offset_set& settled) const;
@@ -179,6 +180,12 @@ private:
   std::vector<log_position> log_;      ///< committed, index 1 first
   std::vector<entry> entries_;         ///< likewise
   std::vector<log_position> given_up_; ///< by a leader by force
+  struct given_up_entry {
+    entry what;
+    epoch committed_in;
+    std::vector<books_mark::part> books;
+  };
+  std::vector<given_up_entry> given_up_entries_; ///< likewise
   struct told_commit {
     std::optional<log_position> at; ///< none: the leader's disk cannot show the entry
     epoch leading;
