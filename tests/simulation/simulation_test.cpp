@@ -53,6 +53,11 @@ TEST_CASE("a forced leader may keep entries that were on their way to its disk",
   require_well(search(how), how);
 }
 
+TEST_CASE("a seek back brings skipped messages that no new group would get", "[simulation]") {
+  const search_options how{.seed = 15'816'632, .histories = 1, .jobs = 1};
+  require_well(search(how), how);
+}
+
 /// A search that never reaches a rare case proves nothing. After its share of `how.histories`, this
 /// one continues only while one of `cases` has not occurred.
 void search_until_seen(const search_options& how, std::set<std::string> cases) {

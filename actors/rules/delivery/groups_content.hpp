@@ -150,6 +150,7 @@ struct groups_state::content {
   void forget_rolled_back(std::span<const offset_range> messages);
   /// `settled_for_good`, without what the trash keeps for a seek back.
   [[nodiscard]] offset_set out_of_reach() const { return but_seekable(settled_for_good()); }
+  [[nodiscard]] offset_set out_of_reach_for(const group& g) const;
   [[nodiscard]] offset_set but_seekable(offset_set gone) const;
   [[nodiscard]] offset_set out_of_reach_for_new_group() const;
   /// Earlier messages of the trash can return only under new offsets.

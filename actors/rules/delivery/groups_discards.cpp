@@ -195,6 +195,17 @@ offset_set groups_state::content::but_seekable(offset_set gone) const {
   return gone;
 }
 
+/// What a group has skipped is still stored, even if it is in `settled_by_all`, as a replay of
+/// history or the backlog of a group that claims nothing is.
+offset_set groups_state::content::out_of_reach_for(const group& g) const {
+  auto gone = out_of_reach();
+  for (const auto& [until, some] : g.skipped())
+    for (const auto& stored : some.inside({reopenable_from(), next}))
+      for (const auto& range : transactions.rolled_back().outside(stored))
+        gone.remove(range);
+  return gone;
+}
+
 /// A new group does not get from the trash what another group has received.
 offset_set groups_state::content::out_of_reach_for_new_group() const {
   const auto settled = settled_for_new_group();

@@ -212,7 +212,7 @@ void groups_state::content::remove(group& g, const group_record& r, groups_liste
 /// Messages that every group has settled may be gone, so only the trash brings one of them again.
 void groups_state::content::seek(group& g, const group_record& r, groups_listener* listener) {
   settle_for_good();
-  const auto gone = with_unloaded(out_of_reach());
+  const auto gone = with_unloaded(out_of_reach_for(g));
   const offset_range skipped{message_offset{}, std::min(r.start, next)};
   discard(&g, {discard_cause::seek, r.discard, {&skipped, 1}, {}, r.kept_until, r.scope});
   const auto again = g.go_back({skipped.end, next}, gone, addressed);
@@ -228,7 +228,7 @@ seek_effect groups_state::content::effect_of(const group& g, const group_record&
   const auto target = std::min(seek.start, next);
   std::vector<offset_range> skipped;
   after.discard({message_offset{}, target}, discard_cause::seek, seek.kept_until, skipped);
-  auto gone = out_of_reach();
+  auto gone = out_of_reach_for(g);
   gone.unite(offset_set{unloaded});
   after.go_back({target, next}, gone, addressed);
   const auto& was = g.counts();
@@ -270,7 +270,7 @@ void groups_state::content::commit(group& g, const group_record& r, groups_liste
   if (!goes_back)
     return;
   settle_for_good();
-  replayed(g, g.reopen({r.start, next}, with_unloaded(out_of_reach()), addressed), r.discard,
+  replayed(g, g.reopen({r.start, next}, with_unloaded(out_of_reach_for(g)), addressed), r.discard,
            listener);
 }
 
