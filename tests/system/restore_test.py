@@ -120,7 +120,8 @@ def no_restore_ends_in_a_gap(s: Scene) -> None:
     s.cli.call("publish", "jobs", "--receipts", s.work / "waiting", lines=lines_of("waiting", 10))
     s.cli.call("backup", "run", s.work / "archive")
     into = ("restore", s.work / "archive", "--into", s.work / "gap")
-    s.refused("jobs/0", *into, "--until", time)
+    s.refused("cannot be restored as of", *into, "--until", time)  # it names only the first partition with a gap
+    s.refused("jobs/0", *into, "--until", time, "--topic", "jobs")
     s.refused("2001-01-01T00:00:00", *into, "--until", "2001-01-01 1:00 +01:00")
     must("a refusal leaves nothing behind", not (s.work / "gap").exists())
     s.cli.call(*into)
