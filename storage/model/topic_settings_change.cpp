@@ -29,6 +29,10 @@ public:
       if (key != topic_keys::retention_ms && key != topic_keys::retention_bytes &&
           key != topic_keys::unread)
         put_setting(next_, key, text);
+    // A description has `default` for the minimum that follows from its `retention.ms`.
+    if (is_named(topic_keys::keep) && given(topic_keys::keep).empty() &&
+        given(topic_keys::retention_ms) == "-1")
+      next_.retention.keep = keep_for_ever;
     settle_policy();
     if (is_kept_whole(next_.kafka))
       suspend_retention();

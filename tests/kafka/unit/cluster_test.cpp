@@ -111,15 +111,22 @@ TEST_CASE("a whole description gives any topic the behaviour of the described on
            {{"retention.ms", "5"}},
            {{"retention.ms", "-1"}},
            {{"cleanup.policy", "compact"}, {"retention.ms", "5"}},
-           {{"cleanup.policy", "compact,delete"}}})
+           {{"cleanup.policy", "compact,delete"}},
+           {{"cleanup.policy", "compact,delete"}, {"retention.ms", "-1"}}})
     all.push_back(*changed_settings(usual_settings(), {texts}, {}));
   const topic_traits traits{.min_in_sync = 1};
+  const auto values_of = [&traits](const topic_settings& settings) {
+    setting_texts values;
+    for (const auto& each : describe_topic_configs(settings, traits, {}))
+      values[each.name] = each.value;
+    return values;
+  };
   for (const auto& source : all) {
-    const auto described = describe_topic_configs(source, traits, {});
+    const auto described = values_of(source);
     std::vector<config_change> changes;
     changes.reserve(described.size());
-    for (const auto& each : described)
-      changes.push_back(setting(each.name, each.value));
+    for (const auto& [name, value] : described)
+      changes.push_back(setting(name, value));
     const auto wanted = retention_in_effect(source, traits);
     CHECK(retention_in_effect(created(changes), traits) == wanted);
     for (const auto& target : all)
@@ -128,6 +135,7 @@ TEST_CASE("a whole description gives any topic the behaviour of the described on
         INFO(plan.outcome.message);
         REQUIRE(plan.outcome.is_ok());
         CHECK(retention_in_effect(plan.settings, traits) == wanted);
+        CHECK(values_of(plan.settings) == described);
       }
   }
 }
