@@ -8,7 +8,6 @@ from oracle import ACKED, COMPACTED, CONFIRMED, DEAD, DELETED, QUEUE, VISITOR, F
 from steps.backing_up import restore
 from steps.consuming import MIRROR, consume, copy, protocol_for, read
 from steps.declaring import COPY_GROUP, set_group
-from steps.mistaking import undo_all
 from steps.publishing import LARGE, decide, publish
 from steps.transacting import LEDGER, await_outcomes, end_transaction
 from world import LEASE, MISSING, SILENCE_MAX, World
@@ -21,7 +20,6 @@ LATER_KEYS = "defgh"  # they reach most partitions
 
 def settle_down(world: World, ended: float) -> set[int]:
     """`ended`: the time of the last step. @returns the messages that consumers had not settled by then"""
-    undo_all(world)
     if world.is_wrecked:
         restore(world)
     if world.is_faulty:

@@ -132,6 +132,8 @@ def play_on_twins(twins: Twins, plan: Plan) -> tuple[set[Delivery], set[Delivery
         with blaming_the_twin():
             take(twins.twin, number, step)
         twins.note_step()
+    undo_all(twins.original)
+    twins.note_step()
     ended = time.monotonic()
     _, ours = finish(twins.original, plan.features, ended)
     with blaming_the_twin():
