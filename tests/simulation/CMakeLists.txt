@@ -2,8 +2,9 @@
 add_library(waybill_simulation STATIC
   clients.cpp decider.cpp filter_cases.cpp filter_oracle.cpp history.cpp history_closing.cpp
   history_groups.cpp host.cpp hosted_follower.cpp hosted_leader.cpp journal_store.cpp
-  length_oracle.cpp leader_lines.cpp model_store.cpp model_world.cpp node.cpp node_hosts.cpp plan.cpp
-  history_trash.cpp kafka_clients.cpp keeping_oracle.cpp order_oracle.cpp trash_oracle.cpp
+  length_oracle.cpp leader_lines.cpp log_witness.cpp model_store.cpp model_world.cpp node.cpp
+  node_hosts.cpp plan.cpp history_trash.cpp kafka_clients.cpp keeping_oracle.cpp order_oracle.cpp
+  trash_oracle.cpp
   planted_mistakes.cpp scene.cpp search.cpp transaction_oracle.cpp transfer_lines.cpp witness.cpp
   witness_outcomes.cpp witness_queues.cpp witness_transfers.cpp world.cpp delivery_mistakes.cpp)
 target_link_libraries(waybill_simulation PUBLIC waybill_rules waybill_format waybill_limits

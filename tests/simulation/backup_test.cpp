@@ -79,7 +79,7 @@ public:
   /// @pre the history has ended well
   void check() {
     demand(read() == shipping_outcome::kind::complete &&
-               bases_.back().log.end().at == position_of(s_.eyes.entries().back()),
+               bases_.back().log.end().at == position_of(s_.eyes.log().last()),
            "the backup does not reach the end of the log");
     for (auto& each : bases_) {
       check_restore(each, std::nullopt);
@@ -110,9 +110,10 @@ private:
   }
 
   shipping_outcome::kind read() {
-    const auto& committed = s_.eyes.entries();
+    const auto& committed = s_.eyes.log().entries();
     for (auto each = committed.rbegin();
-         each != committed.rend() && ever_committed_.emplace(each->hash, *each).second; ++each) {
+         each != committed.rend() && ever_committed_.emplace(each->what.hash, each->what).second;
+         ++each) {
     }
     const auto* const asked = some_leader().first;
     if (!asked)

@@ -107,7 +107,8 @@ void history::drop_some() {
       each.disk->drop_below(s.partition, log_index{UINT64_MAX});
       s.seen.saw(each.disk->is_short_of_room() ? "small disk full" : "small disk with room again");
     } else if (each.process && s.time.chance(dropped_per_mille)) {
-      each.disk->drop_below(s.partition, log_index{s.time.below(s.eyes.committed().value + 1)});
+      each.disk->drop_below(s.partition,
+                            log_index{s.time.below(s.eyes.log().committed().value + 1)});
     }
   }
 }
@@ -194,7 +195,7 @@ void history::suffer(trouble what) {
     some.wipe();
     return back_soon(some);
   case trouble::damage:
-    if (!can_lose(some) || s.eyes.committed() == log_index{})
+    if (!can_lose(some) || s.eyes.log().committed() == log_index{})
       return;
     return damage(some);
   case trouble::failing_sync:
@@ -289,7 +290,8 @@ void history::damage(host& some) {
   const bool is_found_later = some.process && !uses_journal_ && s.time.chance(400);
   if (!is_found_later)
     some.crash();
-  if (const auto* what = some.disk->harm(s.partition, s.eyes.committed(), s.time.draw_number())) {
+  if (const auto* what =
+          some.disk->harm(s.partition, s.eyes.log().committed(), s.time.draw_number())) {
     s.seen.saw(what);
     tell(some, what);
   }

@@ -85,7 +85,7 @@ void hosted_follower::install(epoch leading, const whole_copy& copy,
     scene_.seen.saw("checkpoint that was not needed");
     return answer(made_way);
   }
-  scene_.eyes.gives_up(at_);
+  scene_.eyes.log().gives_up(at_);
   scene_.seen.saw("copy filled from a checkpoint");
   scene_.seen.saw("replica on a small disk filled from a checkpoint", at_.disk->is_short_of_room());
   scene_.seen.saw("copy filled from a checkpoint amid troubles", scene_.is_calm ? 0 : 1);

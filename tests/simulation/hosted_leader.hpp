@@ -108,7 +108,7 @@ private:
   void check_taken(session& by, const taken_message& told);
   [[nodiscard]] const entry* in_memory(message_offset offset) const;
 
-  void begun() override { scene_.eyes.leader_begins(at_, rules().leading()); }
+  void begun() override { scene_.eyes.log().leader_begins(at_, rules().leading()); }
   void leads() override;
   void appended(const entry& e) override;
   void applied(const entry& e, const applied_entry& changes, const own_entry& known) override;

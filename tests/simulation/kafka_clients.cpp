@@ -39,12 +39,12 @@ entry_source disk_of(scene& s, hosted_leader& at) {
 /// A fetch shows only committed messages, and passes over none that the group still needs.
 void check_fetch(scene& s, const replicated_state& state, message_offset from,
                  const fetch_result& found) {
-  const auto& log = s.eyes.entries();
+  const auto& log = s.eyes.log();
   s.seen.saw("fetch out of range", found.is_out_of_range ? 1 : 0);
   if (found.is_out_of_range && from >= found.log_start)
-    demand(from > offsets_of(log.back()).end, "a committed offset is called out of range");
+    demand(from > offsets_of(log.last()).end, "a committed offset is called out of range");
   for (const auto& e : found.entries)
-    demand(e.index.value <= log.size() && log[e.index.value - 1].hash == e.hash,
+    demand(e.index <= log.committed() && log.at(e.index).hash == e.hash,
            "a fetch returns what is not committed");
   s.eyes.trash().fetched({from, found.next});
   const offset_set visible{found.visible};
@@ -183,8 +183,8 @@ void kafka_reader::tick() {
     read_position();
   else if (is_troubled && scene_.time.chance(20))
     commit({scene_.time.below(position_->value + 1)});
-  else if (is_troubled && !scene_.eyes.entries().empty() && scene_.time.chance(30))
-    commit(offsets_of(scene_.eyes.entries().back()).end); // as a consumer that starts at the end
+  else if (is_troubled && !scene_.eyes.log().entries().empty() && scene_.time.chance(30))
+    commit(offsets_of(scene_.eyes.log().last()).end); // as a consumer that starts at the end
   else if (position_ != committed_ && scene_.time.chance(500))
     commit(*position_);
   else

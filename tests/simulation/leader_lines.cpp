@@ -84,9 +84,9 @@ void leader_lines::send(const std::string& name, replication message) {
   const auto to = number_of(name);
   // A forced leader's pending writes may bring entries back that the witness has given up.
   const bool returns =
-      message.leading == scene_.record.forced && scene_.eyes.has_given_up(message.committed);
+      message.leading == scene_.record.forced && scene_.eyes.log().has_given_up(message.committed);
   if (lead().is_recovering() && (returns || message.committed >= lead().commits().start()))
-    scene_.eyes.commit_told(at_, message.leading, message.committed);
+    scene_.eyes.log().commit_told(at_, message.leading, message.committed);
   scene_.send(at_.number, to,
               [&other = scene_.node(to), id = followers_.at(to), message = std::move(message)] {
                 if (auto* const there = other.process->follower_by(id))
@@ -221,7 +221,7 @@ void leader_lines::tell_witness(const partition_record& next) const {
     return;
   for (const auto& each : next.in_sync)
     if (std::ranges::find(before, each) == before.end())
-      scene_.eyes.joins({number_of(each.node), each.copy});
+      scene_.eyes.log().joins({number_of(each.node), each.copy});
 }
 
 void leader_lines::write(std::uint64_t version, const partition_record& next,

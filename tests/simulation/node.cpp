@@ -160,7 +160,7 @@ void node::tell(copy_trouble trouble, const failure& why) {
     wake_after(small_pace().try_again);
   if (trouble == copy_trouble::given_up) {
     scene_.seen.saw("copy given up");
-    scene_.eyes.gives_up(at_);
+    scene_.eyes.log().gives_up(at_);
     disk_.mark_given_up();
   }
 }

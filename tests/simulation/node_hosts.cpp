@@ -133,7 +133,7 @@ void node_disk::replicate(follower_write write, host_answer<log_index> then) {
   const bool has_listed = std::exchange(has_listed_, false);
   if (write.drop_after) {
     scene_.seen.saw("uncommitted tail dropped");
-    scene_.eyes.drops(at_, *write.drop_after, has_listed);
+    scene_.eyes.log().drops(at_, *write.drop_after, has_listed);
   }
   const auto last = write.what.empty() ? log_index{} : write.what.back().index;
   const bool is_fenced = write.sender != at_.fenced();
@@ -202,11 +202,11 @@ void node_disk::end_copy(host_answer<void> then) {
   const bool has_listed = std::exchange(has_listed_, false);
   if (std::exchange(is_given_up_, false)) {
     scene_.seen.saw("damaged replica with nothing to list", !has_listed);
-    scene_.eyes.lists_lost(at_, {}, has_listed);
+    scene_.eyes.log().lists_lost(at_, {}, has_listed);
   } else {
     scene_.seen.saw("copy ended by a move");
-    scene_.eyes.gives_up(at_);
-    scene_.eyes.drops(at_, {}, false);
+    scene_.eyes.log().gives_up(at_);
+    scene_.eyes.log().drops(at_, {}, false);
   }
   at_.write([partition = scene_.partition](model_store& disk) { return disk.end_copy(partition); },
             timed(asker_, at_, std::move(then)));

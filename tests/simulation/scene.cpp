@@ -52,6 +52,7 @@ scene::scene(const plan& p, world& shared, sightings& s, scene* transfers_from)
   if (!has_small_disks() || source)
     return;
   bounds.delivery.attempts_max = attempts_on_small_disks;
+  bounds.storage.disk_free_min = how.small_disk_bytes;
   bounds.trash.keep = std::chrono::hours{24}; // only evictions make room
   for (auto& each : hosts)
     if ((how.small_disk_nodes >> (each.number - 1) & 1) != 0)
@@ -174,7 +175,7 @@ void scene::write_record(const facts& next) {
   });
   if (is_forced)
     eyes.forced(node(next.leader.node));
-  eyes.record_changed();
+  eyes.log().check_members();
 }
 
 } // namespace waybill::simulation

@@ -1,7 +1,6 @@
 #include "witness.hpp"
 
 #include "actors/rules/delivery/transfers.hpp"
-#include "actors/rules/replication/entry_reader.hpp"
 #include "length_oracle.hpp"
 #include "scene.hpp"
 #include "storage/model/entry_cache.hpp"
@@ -23,70 +22,21 @@ constexpr milliseconds turn_of_another{30};
 
 } // namespace
 
-witness::witness(scene& s) : scene_{s}, filters_{s.seen}, transactions_{s.seen}, trash_{s} {}
+witness::witness(scene& s)
+    : scene_{s}, log_{s}, filters_{s.seen}, transactions_{s.seen}, trash_{s} {}
 
 // ---- Replication --------------------------------------------------------------------------------
 
-void witness::record_changed() { check_members(); }
-
-/// Every member of the recorded set has all that is committed, on its disk; who has another copy by
-/// now, or a damaged one, has suffered, and whoever draws the faults has left another one whole.
-void witness::check_members() const {
-  if (log_.empty())
-    return;
-  for (const auto& member : scene_.record.in_sync) {
-    const auto& disk = *scene_.node(member.node).disk;
-    if (!disk.has_whole(scene_.partition, member.copy))
-      continue;
-    const bool has_all = disk.holds(scene_.partition, member.copy, log_.back());
-    if (has_all)
-      scene_.members_again.erase(member.copy);
-    demand(has_all || scene_.members_again.contains(member.copy),
-           "a member of the recorded set lacks what is committed");
-  }
-}
-
-void witness::leader_begins(const host& at, epoch leading) const {
-  for (auto known = log_.size(); known > 0; --known) {
-    if (committed_in_[known - 1] >= leading)
-      continue;
-    const auto copy = at.disk->copy_of(scene_.partition);
-    return demand(copy && (at.disk->is_damaged(scene_.partition) ||
-                           at.disk->holds(scene_.partition, *copy, log_[known - 1])),
-                  "a new leader lacks what is committed");
-  }
-}
-
 void witness::leader_applies(const host& at, epoch leading, const entry& e) {
-  take_back(at, e.index);
-  if (e.index.value <= log_.size())
-    return demand(log_[e.index.value - 1] == position_of(e), "a leader changes what is committed");
-  demand(e.index.value == log_.size() + 1, "a leader commits behind a hole");
-  commit(e, leading, at.id);
+  if (log_.take_back(at, e.index))
+    read_again();
+  if (log_.leader_applies(at, leading, e))
+    read(e);
 }
 
-void witness::commit(const entry& e, epoch leading, process_id by) {
-  demand(led_by_.try_emplace(leading, by.value).first->second == by.value,
-         "two processes commit in one epoch");
-  log_.push_back(position_of(e));
-  entries_.push_back(e);
-  committed_in_.push_back(leading);
-  check_members();
-  const auto safe = std::ranges::count_if(
-      scene_.hosts, [&](const host& each) { return is_safe_at(each, log_.back()); });
-  demand(std::size_t(safe) >= scene_.how.min_in_sync, "a message is confirmed on too few disks");
-  scene_.seen.saw("entry committed");
-  read(e);
-}
-
-/// It is on that disk; or a member had it there, and a fault has taken it since.
-bool witness::is_safe_at(const host& at, const log_position& what) const {
-  const auto copy = at.disk->copy_of(scene_.partition);
-  return (copy && at.disk->holds(scene_.partition, *copy, what)) ||
-         std::ranges::any_of(scene_.record.in_sync, [&](const replica_name& member) {
-           return member.node == at.number && !at.disk->has_whole(scene_.partition, member.copy) &&
-                  at.disk->had(scene_.partition, member.copy) >= what.index;
-         });
+void witness::follower_applies(const entry& e) {
+  if (log_.follower_applies(e))
+    read(e);
 }
 
 void witness::keeps_books(const replicated_state& state) {
@@ -103,102 +53,12 @@ void witness::keeps_books(const replicated_state& state) {
   check_closed(state);
   transactions_.check_counts(groups.transactions(), state.at().index);
   trash_.keeping().check_replica(state);
-  const auto place = state.at().index.value - 1;
-  if (place == books_.size())
-    books_.push_back(std::move(digests));
-  else
-    demand(books_.at(place) == digests, "two replicas keep different books of the same log");
-}
-
-void witness::commit_told(const host& at, epoch leading, log_index committed) {
-  const entry_reader read = [&](log_index each) {
-    return at.disk->entry_at(scene_.partition, each);
-  };
-  for (log_index next{log_.size() + 1}; next <= committed; ++next.value)
-    told_.try_emplace(next, told_commit{position_by(read, next), leading, at.id});
-}
-
-void witness::follower_applies(const entry& e) {
-  if (const auto told = told_.find(e.index); told != told_.end() && e.index > committed()) {
-    demand(told->second.at.value_or(position_of(e)) == position_of(e),
-           "a follower applies another log");
-    commit(e, told->second.leading, told->second.by);
-  }
-  demand(e.index.value <= log_.size(), "a follower applies what is not committed");
-  demand(log_[e.index.value - 1] == position_of(e), "a follower applies another log");
-}
-
-void witness::joins(const replica_name& added) const {
-  const auto& disk = *scene_.node(added.node).disk;
-  if (!log_.empty() && disk.has_whole(scene_.partition, added.copy))
-    demand(disk.holds(scene_.partition, added.copy, log_.back()),
-           "a replica is to join that lacks what is committed");
-}
-
-void witness::gives_up(const host& at) const {
-  const auto copy = at.disk->copy_of(scene_.partition);
-  demand(log_.empty() || !copy || !contains(scene_.record.in_sync, {at.number, *copy}) ||
-             !at.disk->holds(scene_.partition, *copy, log_.back()) ||
-             at.disk->is_damaged(scene_.partition),
-         "a member gives up a copy that is whole");
-}
-
-/// A replica that is no member may drop what others have committed: it does not count.
-void witness::drops(const host& at, log_index after, bool has_listed) const {
-  const auto copy = at.disk->copy_of(scene_.partition);
-  const bool is_member = copy && contains(scene_.record.in_sync, {at.number, *copy});
-  demand(!is_member || after.value >= log_.size() ||
-             !at.disk->holds(scene_.partition, *copy, log_[after.value]),
-         "a member drops what is committed");
-  lists_lost(at, after, has_listed);
-}
-
-void witness::lists_lost(const host& at, log_index after, bool has_listed) const {
-  const auto copy = at.disk->copy_of(scene_.partition);
-  demand(has_listed || given_up_.empty() || given_up_.front().index <= after ||
-             !at.disk->entry_at(scene_.partition, given_up_.front().index) ||
-             !*at.disk->entry_at(scene_.partition, given_up_.front().index) || !copy ||
-             !at.disk->holds(scene_.partition, *copy, given_up_.front()),
-         "what a leader by force has given up is dropped, and not listed as lost");
+  log_.keeps_books(state.at().index, std::move(digests));
 }
 
 void witness::forced(const host& at) {
-  const auto copy = at.disk->copy_of(scene_.partition);
-  auto kept = log_.size();
-  while (kept > 0 && !(copy && at.disk->holds(scene_.partition, *copy, log_[kept - 1])))
-    --kept;
-  scene_.seen.saw("leader by force");
-  scene_.seen.saw("leader by force that lacks what was committed", kept < log_.size());
-  given_up_.assign(log_.begin() + static_cast<std::ptrdiff_t>(kept), log_.end());
-  books_.resize(log_.size());
-  given_up_entries_.clear();
-  for (auto each = kept; each < log_.size(); ++each)
-    given_up_entries_.push_back({entries_[each], committed_in_[each], books_[each]});
-  log_.resize(kept);
-  entries_.resize(kept);
-  committed_in_.resize(kept);
-  books_.resize(kept);
-  told_.clear();
+  log_.forced(at);
   read_again();
-}
-
-/// Writes that were on their way to a forced leader's disk at its claim are part of its log.
-void witness::take_back(const host& at, log_index end) {
-  const auto copy = at.disk->copy_of(scene_.partition);
-  const auto known = log_.size();
-  while (copy && !given_up_.empty() && given_up_.front().index.value == log_.size() + 1 &&
-         given_up_.front().index < end &&
-         at.disk->holds(scene_.partition, *copy, given_up_.front())) {
-    const auto& [what, committed_in, books] = given_up_entries_.front();
-    log_.push_back(given_up_.front());
-    entries_.push_back(what);
-    committed_in_.push_back(committed_in);
-    books_.push_back(books);
-    given_up_.erase(given_up_.begin());
-    given_up_entries_.erase(given_up_entries_.begin());
-  }
-  if (log_.size() > known)
-    read_again();
 }
 
 /// What is known of messages and groups is made anew from the entries that are left.
@@ -212,7 +72,8 @@ void witness::read_again() {
   last_change_ = {};
   closings_.clear();
   replicated_state state{scene_.bounds, {}, {}};
-  for (const auto& e : entries_) {
+  for (const auto& each : log_.entries()) {
+    const auto& e = each.what;
     read(e);
     const auto changes = state.apply(e, {}, nullptr);
     const auto* const record = std::get_if<group_record>(&changes.record);
@@ -362,7 +223,7 @@ void witness::read_redrive(const entry& e) {
 void witness::confirmed(const std::string& message, message_offset at, const log_position& entry) {
   const auto found = messages_.find(message);
   demand(found != messages_.end(), "a message is confirmed that is not committed");
-  demand(found->second == at && log_.at(entry.index.value - 1) == entry,
+  demand(found->second == at && position_of(log_.at(entry.index)) == entry,
          "a receipt names another place");
   receipts_.insert(message);
 }
@@ -506,7 +367,7 @@ std::uint64_t witness::key_of(message_offset offset) const {
 void witness::judge(const replicated_state& state) const {
   const auto end = state.snapshot();
   transactions_.check_states(state.groups().transactions());
-  demand(end.at == log_.back(), "the log does not end where it was committed");
+  demand(end.at == position_of(log_.last()), "the log does not end where it was committed");
   for (const auto& each : end.groups) {
     offset_set settled{each.settled};
     settled.add({{}, std::min(each.floor, end.next_offset)});

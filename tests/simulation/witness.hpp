@@ -1,5 +1,5 @@
-// Holds all that happens against what is promised. It sees everything and decides nothing: what is
-// committed it knows from the first leader that applied it, and from then on nobody may differ.
+// Holds all that happens against what is promised. It sees everything and decides nothing. Its
+// `log_witness` knows what is committed, and it works out from that what producers and groups get.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"
@@ -7,6 +7,7 @@
 #include "actors/rules/replication/replicated_state.hpp"
 #include "actors/rules/replication/replication.hpp"
 #include "filter_oracle.hpp"
+#include "log_witness.hpp"
 #include "storage/model/entry.hpp"
 #include "transaction_oracle.hpp"
 #include "trash_oracle.hpp"
@@ -27,32 +28,13 @@ public:
   explicit witness(scene& s);
 
   // ---- Replication
-  void record_changed();
-  void leader_begins(const host& at, epoch leading) const;
+  [[nodiscard]] log_witness& log() { return log_; }
   void leader_applies(const host& at, epoch leading, const entry& e);
-  /// A leader that is still replaying its log tells a follower the commit index.
-  void commit_told(const host& at, epoch leading, log_index committed);
   void follower_applies(const entry& e);
-  /// A leader wants to add this replica to the set.
-  void joins(const replica_name& added) const;
-  /// The node's copy ends, or another one takes its place.
-  void gives_up(const host& at) const;
-  /// The node's copy drops its log behind this index.
-  /// @param has_listed it has listed the messages there as lost
-  void drops(const host& at, log_index after, bool has_listed) const;
-  /// The part of `drops` that holds for a damaged replica too.
-  void lists_lost(const host& at, log_index after, bool has_listed) const;
   /// A person has made this node the leader. Entries that its log lacks are given up.
   void forced(const host& at);
-  /// Whether the entry was committed, and then missing on the last forced leader's disk.
-  [[nodiscard]] bool has_given_up(log_index index) const {
-    return !given_up_.empty() && given_up_.front().index <= index &&
-           index <= given_up_.back().index;
-  }
   /// A replica has applied an entry: its books balance, and are those of all who were there.
   void keeps_books(const replicated_state& state);
-  [[nodiscard]] log_index committed() const { return log_index{log_.size()}; }
-  [[nodiscard]] const std::vector<entry>& entries() const { return entries_; }
 
   // ---- Producers
   void sends(const std::string& message) { ++sent_[message]; }
@@ -153,9 +135,6 @@ private:
   void sought(const group_record& what, const group_snapshot& now, group& g);
   static void opened_again(group& g, message_offset from, log_index at, message_offset end);
   void released(const group_record& what);
-  void commit(const entry& e, epoch leading, process_id by);
-  void check_members() const;
-  [[nodiscard]] bool is_safe_at(const host& at, const log_position& what) const;
   void read(const entry& e);
   void read_body(const entry& e);
   void read_messages(const entry& e);
@@ -165,7 +144,6 @@ private:
   void read_transfer(const entry& e);
   void arrives(const entry& e, producer_epoch opened, const std::vector<std::string>& texts);
   void read_again();
-  void take_back(const host& at, log_index end);
   void read_group(const entry& e);
   void read_decision(const entry& e);
   void check_unseen(const group_snapshot& end, const offset_set& settled) const;
@@ -174,29 +152,12 @@ private:
   void check_closed(const replicated_state& state) const;
 
   scene& scene_;
+  log_witness log_;
   filter_oracle filters_;
   transaction_oracle transactions_;
   trash_oracle trash_;
-  std::vector<log_position> log_;      ///< committed, index 1 first
-  std::vector<entry> entries_;         ///< likewise
-  std::vector<log_position> given_up_; ///< by a leader by force
-  struct given_up_entry {
-    entry what;
-    epoch committed_in;
-    std::vector<books_mark::part> books;
-  };
-  std::vector<given_up_entry> given_up_entries_; ///< likewise
-  struct told_commit {
-    std::optional<log_position> at; ///< none: the leader's disk cannot show the entry
-    epoch leading;
-    process_id by;
-  };
-  std::map<log_index, told_commit> told_; ///< committed, and not yet applied by their leader
   std::map<producer_epoch, transfer> transfers_;
-  std::map<std::string, offset_set> ever_acked_;     ///< by the group's name
-  std::vector<epoch> committed_in_;                  ///< by whose leader first
-  std::vector<std::vector<books_mark::part>> books_; ///< after each entry
-  std::map<epoch, std::uint64_t> led_by_;            ///< process that committed in it
+  std::map<std::string, offset_set> ever_acked_; ///< by the group's name
   std::map<std::string, std::uint32_t> sent_;
   std::map<std::string, message_offset> messages_; ///< in the log, as first published
   std::map<message_offset, std::string> texts_;
