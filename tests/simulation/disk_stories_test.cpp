@@ -296,7 +296,7 @@ class stuck_follower : public scripted_cluster {
 public:
   stuck_follower() : scripted_cluster{store_kind::unreclaimed} {
     h.s.bounds.trash.keep = 24h;
-    follower_node().disk->small_bytes = 15'000;
+    h.s.bounds.storage.disk_free_min = follower_node().disk->small_bytes = 15'000;
     for (int i = 0; i < 40; ++i)
       REQUIRE(publish(1'000) == ec::none);
     REQUIRE_FALSE(has_joined());
@@ -354,6 +354,15 @@ TEST_CASE("no trash gives way while the backlog alone is too large for a refill"
   c.discard(message_offset{20}, discard_cause::length_limit);
   CHECK_FALSE(c.joins());
   CHECK(c.trashed().at(0) == offset_range{{}, message_offset{20}});
+}
+
+TEST_CASE("no trash gives way for a replica that is a tiny part of its full disk",
+          "[stories][room]") {
+  stuck_follower c;
+  c.h.s.bounds.storage.disk_free_min = storage_limits{}.disk_free_min;
+  c.discard(backlog_end, discard_cause::length_limit);
+  CHECK_FALSE(c.joins());
+  CHECK(c.trashed().at(0) == offset_range{{}, backlog_end});
 }
 
 TEST_CASE("a purged backlog keeps a full follower out until a person empties the trash",

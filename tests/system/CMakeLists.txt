@@ -122,10 +122,12 @@ waybill_program_test(migration
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/migration_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld waybill-kill-at-step
   LABELS system)
-waybill_program_test(late_groups
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/late_groups_test.py --bin ${PROJECT_BINARY_DIR}/apps
-  PROGRAMS waybill waybilld waybill-machine-faults
-  LABELS system TIMEOUT 600)
+foreach(subject IN ITEMS late_groups refill)
+  waybill_program_test(${subject}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${subject}_test.py --bin ${PROJECT_BINARY_DIR}/apps
+    PROGRAMS waybill waybilld waybill-machine-faults
+    LABELS system TIMEOUT 600)
+endforeach()
 waybill_program_test(changes
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/changes_test.py --bin ${PROJECT_BINARY_DIR}/apps
   PROGRAMS waybill waybilld

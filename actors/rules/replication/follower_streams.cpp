@@ -26,9 +26,11 @@ std::uint64_t held_but_history(const checkpoint& by) {
 /// never has that trash, which would keep it from being refilled until the items expire. So the
 /// leader evicts for it. The aim is a quarter, since more may be discarded until the next call.
 void evict_for_refill(leader& lead, const checkpoint& newest, const std::string& node,
-                      const replica_stand& replica) {
+                      const replica_stand& replica, const storage_limits& storage) {
   const auto needed = held_but_history(newest);
   const auto held = replica.held_on_full_disk;
+  if (held * lead.state().keeper().message_bytes_mean() < storage.disk_free_min / 1024)
+    return; // something else has filled the disk, and a refill would free too little
   if (needed <= held / 2 || is_trash_topic_name(lead.terms().topic)) // a deleted topic goes whole
     return;
   const refill_excess excess{.least = needed - (held / 2), .wanted = needed - (held / 4)};
@@ -163,7 +165,7 @@ void follower_streams::called(follower_place& f, const result<replica_stand>& an
   if (stays_full && leader_.is_leading() && can_commit() &&
       leader_.log().uncommitted() < leader_.bounds_.partitions.waiting_max)
     if (const auto newest = checkpoint_beyond(answer->last))
-      evict_for_refill(leader_, *newest, f.node, *answer);
+      evict_for_refill(leader_, *newest, f.node, *answer, leader_.bounds_.storage);
 }
 
 void follower_streams::lose(const std::string& node) {
