@@ -91,9 +91,11 @@ std::vector<offset_range> unsettled_in(const groups_state& state, std::string_vi
 std::vector<offset_range> revived_in(const groups_state& state, offset_range range) {
   const auto& all = state.read();
   offset_set open;
-  for (const auto& [name, g] : all.groups)
-    if (g.counts().reopened.count > 0 && g.policy().kind == group_kind::offsets)
-      open.unite(offset_set{g.settled().outside(range)});
+  const auto count = tally_of(range).count;
+  for (auto at = all.groups.begin(); at != all.groups.end() && open.count() < count; ++at)
+    if (at->second.policy().kind == group_kind::offsets)
+      for (const auto& each : at->second.settled().outside(range))
+        open.add(each);
   if (open.empty())
     return {};
   for (auto at = all.timed.lower_bound(range.first); at != all.timed.end() && at->first < range.end;

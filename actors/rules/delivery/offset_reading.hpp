@@ -46,7 +46,9 @@ first_delayed(const groups_state& state, message_offset from, const arrival_time
               const moment& now);
 /// The part of the range that only the trash keeps, for a restore, or that was purged for all.
 [[nodiscard]] std::vector<offset_range> discarded_in(const groups_state& state, offset_range range);
-/// What a restore or a seek has given back to a group of the kind `offsets`, without an expiry.
+/// What a group of the kind `offsets` is owed without an expiry. The trash and history give
+/// messages back without theirs, and a commit would acknowledge them, so a fetch must not leave
+/// them out.
 [[nodiscard]] std::vector<offset_range> revived_in(const groups_state& state, offset_range range);
 /// Changes whenever `first_delayed` may have moved back.
 [[nodiscard]] std::uint64_t revivals_of(const groups_state& state);

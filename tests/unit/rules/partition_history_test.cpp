@@ -135,6 +135,45 @@ TEST_CASE("a group without a backlog is restored, with what came meanwhile", "[h
   CHECK(p.groups.trash().items().empty());
 }
 
+TEST_CASE("a Kafka group is owed what it gets back, although that has expired", "[history]") {
+  history_state p;
+  group_record of_kafka{group_action::create, "kafka", {}, p.next};
+  of_kafka.policy.kind = group_kind::offsets;
+  p.groups.apply(of_kafka, nullptr);
+  const auto publish_expiring = [&p] {
+    p.publish(1);
+    p.groups.apply_times({{at(100), {.expires = noon - 1s}}}, nullptr);
+    p.ack("g", {range(0, 101)});
+    CHECK(revived_in(p.groups, range(100, 101)).empty());
+  };
+  SECTION("from the trash") {
+    publish_expiring();
+    p.change(group_action::purge, "kafka", 101, discard_cause::purge);
+  }
+  SECTION("from history") {
+    p.discard(group_action::remove, "kafka", purge_scope::group,
+              terms_for(discard_cause::group_deleted));
+    publish_expiring();
+  }
+  of_kafka.action = group_action::restore;
+  of_kafka.items = {p.groups.trash().last_id()};
+  of_kafka.discard.at = noon;
+  p.groups.apply(of_kafka, nullptr);
+  CHECK(revived_in(p.groups, range(100, 101)) == ranges{range(100, 101)});
+}
+
+TEST_CASE("a seek back brings a skipped replay that history no longer has", "[history]") {
+  history_state p;
+  p.change(group_action::seek, "g", 10);
+  p.move_history(history_action::cut, 60);
+  group_record skip{group_action::seek, "g", {}, p.next};
+  skip.kept_until = noon + 24h;
+  p.groups.apply(skip, nullptr);
+  p.reload();
+  p.change(group_action::seek, "g", 0);
+  CHECK(p.unsettled("g") == ranges{range(10, 100)});
+}
+
 TEST_CASE("history that one group replays is no work for a later one", "[history]") {
   history_state p;
   p.change(group_action::seek, "g", 10);
