@@ -163,6 +163,9 @@ void keeping_oracle::read_group(const entry& e, const group_record& record,
     const bool is_permanent = record.discard.until == wall_time{};
     const auto history = below(without(before.needed, before.firm), record.start);
     log_.purged.unite(offset_set{below(is_permanent ? before.needed : before.owed, record.start)});
+    if (const auto* const item = groups.trash().find(groups.trash().last_id());
+        item != nullptr && item->label.group.empty()) // what waited in the trash for a later group
+      log_.purged.unite(offset_set{common(before.seekable, item->messages.ranges())});
     demand(!is_permanent || common(history, now.needed).empty(),
            "a permanent purge leaves history");
     scene_.seen.saw("history purged for good", is_permanent && !history.empty() ? 1 : 0);

@@ -142,10 +142,14 @@ struct groups_state::content {
                        std::span<const offset_range> released);
   /// Keeps for a later group what this one has passed over at its start.
   void keep_unclaimed(const group& starting, std::span<const offset_range> passed);
-  /// Discards the messages before `end` that wait for a later group.
+  /// The messages before `end` that no group has received, and that a later one would get from the
+  /// trash. Those that a purge of all groups has taken from one of them return with that item.
+  [[nodiscard]] std::vector<offset_range> unreceived_in_trash(message_offset end) const;
+  /// Discards the messages before `end` that wait for a later group, and `further` with them.
   /// @returns those messages
   std::vector<offset_range> discard_backlog(message_offset end, discard_cause cause,
-                                            const discard_terms& terms);
+                                            const discard_terms& terms,
+                                            std::span<const offset_range> further = {});
   void purge_backlog(const group_record& r);
   void forget_rolled_back(std::span<const offset_range> messages);
   /// `settled_for_good`, without what the trash keeps for a seek back.

@@ -54,6 +54,25 @@ offset_ranges discarded_without_claim(const groups_state::content& all) {
   return left;
 }
 
+/// Of seekable messages, those that no group with a claim has received, and one has discarded.
+offset_ranges unreceived_of(const groups_state::content& all, const offset_ranges& messages) {
+  auto left = without(messages, discarded_without_claim(all));
+  std::multimap<std::string_view, const offset_set*> discarded;
+  for (const auto& [id, item] : all.trash.items())
+    discarded.emplace(item.label.group, &item.messages);
+  for (auto at = all.groups.begin(); at != all.groups.end() && !left.empty(); ++at) {
+    const auto& [name, each] = *at;
+    if (each.policy().claims_nothing)
+      continue;
+    auto received = common(left, each.settled().inside({each.start_offset(), all.next}));
+    for (auto [item, end] = discarded.equal_range(name); item != end && !received.empty(); ++item)
+      received = without(received, item->second->ranges());
+    if (!received.empty())
+      left = without(left, received);
+  }
+  return left;
+}
+
 } // namespace
 
 // ---- Discarding ---------------------------------------------------------------------------------
@@ -145,13 +164,23 @@ void groups_state::content::keep_unclaimed(const group& starting,
   ++revivals; // readers wait for delayed ones among them
 }
 
-std::vector<offset_range> groups_state::content::discard_backlog(message_offset end,
-                                                                 discard_cause cause,
-                                                                 const discard_terms& terms) {
+std::vector<offset_range> groups_state::content::unreceived_in_trash(message_offset end) const {
+  const offset_range before{transactions.known_from(), end};
+  const auto found = without(trash.seekable().inside(before), history.purged().inside(before));
+  return found.empty() ? found
+                       : unreceived_of(*this, common(found, settled_in_common().inside(before)));
+}
+
+std::vector<offset_range>
+groups_state::content::discard_backlog(message_offset end, discard_cause cause,
+                                       const discard_terms& terms,
+                                       std::span<const offset_range> further) {
   const offset_range before{message_offset{}, std::min(end, next)};
   auto waiting = groups.empty() ? settled_in_common().outside(before) : unclaimed.inside(before);
   for (const auto& [name, each] : groups) // a group that still needs them decides by itself
     waiting = common(waiting, each.settled().inside(before));
+  waiting.insert(waiting.end(), further.begin(), further.end());
+  waiting = to_set(std::move(waiting));
   discard(nullptr, {cause, terms, without(waiting, transactions.unloaded())});
   if (groups.empty() && !transactions.pages().empty())
     settled_by_all.add(before); // with the pinned rollbacks
@@ -173,7 +202,10 @@ void groups_state::content::purge_backlog(const group_record& r) {
     settled_by_all.unite(offset_set{expired});
     return forget_times({message_offset{}, next});
   }
-  hide(nullptr, discard_backlog(r.start, discard_cause::purge, r.discard), r.scope);
+  // Replicas of release 0.3.0 make no item for these; their records have no scope.
+  const auto unreceived =
+      r.scope == purge_scope::topic ? unreceived_in_trash(r.start) : offset_ranges{};
+  hide(nullptr, discard_backlog(r.start, discard_cause::purge, r.discard, unreceived), r.scope);
   if (r.scope != purge_scope::topic || r.discard.until != wall_time{})
     return;
   const offset_range before{message_offset{},
@@ -196,9 +228,12 @@ offset_set groups_state::content::but_seekable(offset_set gone) const {
 }
 
 /// What a group has skipped is still stored, even if it is in `settled_by_all`, as a replay of
-/// history or the backlog of a group that claims nothing is.
+/// history or the backlog of a group that claims nothing is. Both need cluster version 12, so
+/// replicas of 0.3.0 agree.
 offset_set groups_state::content::out_of_reach_for(const group& g) const {
   auto gone = out_of_reach();
+  if (transactions.home().is_home()) // the anchor of a finished transaction waits for no group
+    return gone;
   for (const auto& [until, some] : g.skipped())
     for (const auto& stored : some.inside({reopenable_from(), next}))
       for (const auto& range : transactions.rolled_back().outside(stored))
@@ -212,23 +247,8 @@ offset_set groups_state::content::out_of_reach_for_new_group() const {
   auto gone = but_seekable(settled);
   if (trash.seekable().empty())
     return gone;
-  auto only_in_trash = common(trash.seekable().ranges(), settled.ranges());
-  gone.unite(offset_set{common(only_in_trash, discarded_without_claim(*this))});
-  std::multimap<std::string_view, const offset_set*> discarded;
-  for (const auto& [id, item] : trash.items())
-    discarded.emplace(item.label.group, &item.messages);
-  for (auto at = groups.begin(); at != groups.end() && !only_in_trash.empty(); ++at) {
-    const auto& [name, each] = *at;
-    if (each.policy().claims_nothing)
-      continue;
-    auto received = common(only_in_trash, each.settled().inside({each.start_offset(), next}));
-    for (auto [item, end] = discarded.equal_range(name); item != end && !received.empty(); ++item)
-      received = without(received, item->second->ranges());
-    for (const auto& range : received)
-      gone.add(range);
-    if (!received.empty())
-      only_in_trash = without(only_in_trash, received);
-  }
+  const auto only_in_trash = common(trash.seekable().ranges(), settled.ranges());
+  gone.unite(offset_set{without(only_in_trash, unreceived_of(*this, only_in_trash))});
   return gone;
 }
 

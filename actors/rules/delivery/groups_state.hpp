@@ -127,6 +127,8 @@ public:
   [[nodiscard]] message_offset reopenable_from() const;
   /// How many messages before `end` every group has passed over, and a later group will get.
   [[nodiscard]] std::uint64_t unclaimed_below(message_offset end) const;
+  /// How many more a later group will get from the trash, as those that every group has filtered.
+  [[nodiscard]] std::uint64_t unreceived_below(message_offset end) const;
   /// The part of `within` that every group has settled, ascending; without a group, nothing.
   [[nodiscard]] std::vector<offset_range> settled_by_every_group(offset_range within) const;
   [[nodiscard]] const transaction_table& transactions() const;

@@ -52,6 +52,10 @@ std::uint64_t groups_state::unclaimed_below(message_offset end) const {
   return tally_of(common(content_->unclaimed.inside(before), settled_by_every_group(before))).count;
 }
 
+std::uint64_t groups_state::unreceived_below(message_offset end) const {
+  return tally_of(content_->unreceived_in_trash(end)).count;
+}
+
 std::optional<message_offset> groups_state::first_settled(std::string_view group,
                                                           message_offset from) const {
   const auto* const found = content_->find(group);

@@ -98,7 +98,9 @@ void group_desk::purge_backlog(const purging_ptr& work) {
                               return each.second.action == group_action::remove;
                             });
   const auto end = keeps_groups ? work->result.before : decided_before(groups, work->result.before);
-  const auto unclaimed = work->is_for_all ? groups.unclaimed_below(end) : 0;
+  auto unclaimed = work->is_for_all ? groups.unclaimed_below(end) : 0;
+  if (work->is_for_all && context_.has_version_0_4())
+    unclaimed += groups.unreceived_below(end);
   if (unclaimed > 0)
     work->result.groups.push_back({.group = {}, .messages = unclaimed});
   const bool has_more = (!has_groups && groups.unread_below(end) > 0) ||

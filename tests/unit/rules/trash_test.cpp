@@ -39,6 +39,17 @@ TEST_CASE("a new group gets filtered messages, unless another group has received
     p.change(group_action::create, "new");
     CHECK(p.unsettled("new").empty());
   }
+  SECTION("which then has an item for them, so that it can be undone") {
+    group_record purge{group_action::purge_backlog, {}, {}, p.next};
+    purge.discard = terms_for(discard_cause::purge);
+    purge.scope = purge_scope::topic;
+    CHECK(p.groups.unreceived_below(p.next) == 60);
+    p.groups.apply(purge, nullptr);
+    const auto& item = *p.groups.trash().find(p.groups.trash().last_id());
+    CHECK(item.label.group.empty());
+    CHECK(item.messages.ranges() == ranges{range(0, 60)});
+    CHECK(p.groups.unreceived_below(p.next) == 0);
+  }
 }
 
 TEST_CASE("a group that starts at the end leaves the backlog for the first one that reads it",
