@@ -168,6 +168,29 @@ TEST_CASE("compaction leaves the backlog of an expired group alone, unless that 
   CHECK(s.compacted_after(1min) == three);
 }
 
+TEST_CASE("compaction waits for a deleted group that had no backlog") {
+  keyed_story s;
+  s.first.set_group(lease_group);
+  s.first.set_group(ordered_group);
+  static_cast<topic_leader*>(s.first.of.leader)->consume(ordered_group);
+  s.first.remove_group(lease_group);
+  s.publish({"a", "a", "b"});
+  s.compact();
+  CHECK(s.compacted_after(30s) == message_offset{});
+  CHECK(s.compacted_after(1min) == three);
+}
+
+TEST_CASE("a minimum retention reaches into history while the settings are in doubt") {
+  backlog_story s;
+  s.input.of.leader->start_reader();
+  s.cluster.pass_until([&s] { return first_unread(s.input.groups()) == three; },
+                       "the messages are not settled");
+  s.input.served().retention(s.cluster.now()).set({.keep = 1h, .is_in_doubt = true, .history = 1h});
+  s.cluster.pass(5s);
+  s.input.set_group("late");
+  CHECK(s.input.unsettled("late") == std::vector<offset_range>{{{}, three}});
+}
+
 TEST_CASE("a Kafka group in its grace period inherits a position, and expires all the same") {
   keyed_story s;
   auto& cluster = s.w.cluster;
