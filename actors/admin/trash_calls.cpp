@@ -271,8 +271,9 @@ void restore_in_place(const model::restore_item_request& request, const trash_en
                                  std::to_string(request.partition) +
                                  " took after the group's removal: the topic no longer has them.");
         for (const auto& name : step.missing_settings)
-          back.missing.push_back("Group " + item.group + " was created again with another " + name +
-                                 ", and keeps that: `waybill group set` changes it.");
+          back.missing.push_back("Group " + item.group +
+                                 " was created again, and keeps its new setting " + name +
+                                 ": `waybill group set` changes it.");
         reply.send({std::move(back), !request.how.dry_run && step.remaining > 0});
       });
 }

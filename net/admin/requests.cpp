@@ -267,7 +267,8 @@ argument_list decide_arguments(std::vector<std::string>& receipts) {
 argument_list seek_arguments(seek_wish& r) {
   using enum value_type;
   return {
-      argument{"to", position, "earliest, latest, an offset, a time, or a duration ago", &r.target}
+      argument{"to", position, "earliest (or oldest), latest, an offset, a time, or a duration ago",
+               &r.target}
           .required()
           .as_option("POSITION"),
       argument{"partition", count, "Only this partition", &r.partition}.as_option("-p,--partition"),

@@ -65,6 +65,8 @@ def turns_flags_off(cluster: Cluster) -> None:
             until(f"--{flag} is on", lambda: definitions() != before)
             cluster.call(*words, off)
             until(f"{off} turns it off", lambda: definitions() == before)
+        status, said = cluster.try_call(*words, f"--{flag}=flase")
+        must("another value is wrong usage", status == 2 and "neither true nor false" in said, said)
 
 
 def shows_a_kafka_group(cluster: Cluster) -> None:

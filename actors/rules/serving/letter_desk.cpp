@@ -96,8 +96,11 @@ void letter_desk::append_redrive(const std::string& group, const std::vector<dea
     return give_up(*why);
   if (const auto why = context_.closed())
     return give_up(*why);
-  if (const auto why = context_.no_leases(group))
-    return give_up(*why);
+  if (context_.no_leases(group))
+    return give_up({ec::not_allowed, "group \"" + group + "\" of " + lead.subject() +
+                                         " is used by Kafka's clients, which cannot get messages "
+                                         "that are for one group alone: redrive them to a topic, "
+                                         "with `--to TOPIC`"});
   if (letters.empty())
     return answer(told);
   auto batch = redriven_batch(lead.terms().topic, lead.terms().partition.number, letters,

@@ -148,8 +148,16 @@ option_spec* command_spec::add_flag_callback(const std::string& names,
 option_spec* command_spec::add_flag_function(const std::string& names,
                                              const std::function<void(bool)>& take,
                                              const std::string& description) {
-  return &options_.emplace_back(*app_->add_flag_function(
-      names, [take](std::int64_t count) { take(count > 0); }, description));
+  // CLI11's own `add_flag_function` lets the exception of a wrong value escape.
+  return add_flag_with_value(
+      names,
+      [names, take](const std::string& given) {
+        bool is_on = false;
+        if (!CLI::detail::lexical_cast(given, is_on))
+          throw option_error{names, "\"" + given + "\" is neither true nor false"};
+        take(is_on);
+      },
+      description);
 }
 
 option_spec* command_spec::add_flag_with_value(const std::string& names, const value_function& take,

@@ -79,7 +79,7 @@ std::string unusual_text(const policy_change& p) {
   return text;
 }
 
-/// `--no-NAME`, for each flag but `--ordered`, which has `--unordered`.
+/// `--no-NAME`, for each flag but `--ordered`, whose negation has two names.
 void add_negated_flags(command_spec& command, const std::shared_ptr<group_settings>& s) {
   for_each_group_setting([&]<class Setting>(const Setting& setting) {
     if constexpr (std::is_same_v<typename Setting::value, bool>) {
@@ -339,7 +339,8 @@ void add_set_command(command_spec& group, context& c, const std::shared_ptr<grou
       group.add_subcommand("set", "Set a group's delivery policy; creates the group if needed");
   add_names(*change, c, *s);
   add_arguments(*change, set_group_arguments(*s));
-  change->add_flag("--unordered", s->unordered, "Turn ordered delivery off")->excludes("--ordered");
+  change->add_flag("--unordered,--no-ordered", s->unordered, "Turn ordered delivery off")
+      ->excludes("--ordered");
   add_negated_flags(*change, s);
   change->add_flag("--no-filter", s->no_filter, "Remove the filter")
       ->excludes("--tag")

@@ -155,7 +155,7 @@ std::string outcome_text(const restore_outcome& outcome, const restore_request& 
   if (subject.empty())
     return {};
   if (to.empty() && !item.group.empty() && item.messages + item.dead_letters == 0)
-    return paragraph(verb + subject + ", which had no messages there (" + item.cause + ").");
+    return paragraph(verb + subject + ", which had no backlog there (" + item.cause + ").");
   return paragraph(verb + contents_text(restored) + " of " + subject +
                    (to.empty() ? "" : " to topic " + to) + " (" + item.cause + ").");
 }
