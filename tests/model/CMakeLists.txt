@@ -8,6 +8,7 @@ set(WAYBILL_MODEL_PROGRAMS ${programs} PARENT_SCOPE)
 
 # The oracle must be able to fail, and a failure to be shrunk and printed.
 waybill_program_test(model_oracle COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/oracle_test.py LABELS model)
+waybill_program_test(model_twin COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/twin_test.py LABELS model)
 waybill_program_test(model_shrinking COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/shrinking_test.py --bin ${apps}
                      PROGRAMS ${programs} LABELS model)
 waybill_program_test(model_findings COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/findings_test.py --bin ${apps}

@@ -124,7 +124,8 @@ def check_audit(world: World) -> None:
 def check_trash(world: World) -> None:
     """Guarantee 5: what was discarded, but not deleted with its group or topic, can be restored."""
     discarded = {debt.message.number: (where, debt.excuses) for where, debt in world.oracle.debts()
-                 if debt.message.state == CONFIRMED and not debt.excuses & {ACKED, COMPACTED, DEAD, DELETED}}
+                 if debt.message.state == CONFIRMED and not debt.message.was_refused
+                 and not debt.excuses & {ACKED, COMPACTED, DEAD, DELETED}}
     sources = list(world.oracle.topics.values())
     for stream in [each for each in sources if each.kind == "stream"]:
         # When pika closes, it rejects what it has not shown, which a stream takes for an ack. What expires stays in the stream.

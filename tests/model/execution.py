@@ -190,6 +190,7 @@ def unseen(world: World) -> set[int]:
 @dataclasses.dataclass
 class Result:
     finding: Finding | None = None
+    unrepeated: Finding | None = None  # a difference that a later attempt did not show
     pairs: set[features.Pair] = dataclasses.field(default_factory=set)
     confirmed: int = 0
     compared_with: str = ""
@@ -225,7 +226,7 @@ def execute(setup: Setup, plan: Plan) -> Result:
             except Difference as difference:
                 result.finding = difference
             else:
-                result.finding = None
+                result.finding, result.unrepeated = None, result.finding
                 break
     except Finding as finding:
         result.finding = finding

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Shrunk runs that need real nodes to show what they once found."""
+"""Shrunk runs whose findings need real nodes."""
 import sys
 
 sys.dont_write_bytecode = True
@@ -37,6 +37,17 @@ def expiry_in_the_trash(run: Recorder) -> None:
     run.wait(seconds=3)
 
 
+def expiry_without_the_group(run: Recorder) -> None:
+    """a restored Kafka group gets the messages that have come and expired meanwhile"""
+    run.create_topic(name="orders")
+    run.create_group(topic="orders")
+    run.create_group(topic="orders", group="reports")
+    run.lose_group_by_mistake(topic="orders", group="reports")
+    run.publish(topic="orders", ttl=3)
+    run.consume(topic="orders")
+    run.wait(seconds=3)
+
+
 def compaction_without_the_group(run: Recorder) -> None:
     """compaction waits for a deleted group that had no backlog"""
     run.create_topic(name="orders")
@@ -58,9 +69,20 @@ def retention_in_the_trash(run: Recorder) -> None:
     run.age_by_mistake(topic="orders")
 
 
+def purge_of_filtered_messages(run: Recorder) -> None:
+    """after a purge of all groups and its undo, a new group gets what every group has filtered"""
+    run.create_topic(name="orders")
+    run.set_filter(topic="orders", tag="green")
+    run.publish(topic="orders")
+    run.purge_by_mistake(topic="orders", all_groups=True)
+    run.set_by_mistake(topic="orders", setting=("keep", 3_600_000))
+    run.purge_by_mistake(topic="orders", all_groups=True)
+
+
 def main() -> None:
     setup = Setup(parse_bin(__doc__).resolve())
-    for case in keep_after_a_switch, end_of_compaction, expiry_in_the_trash, compaction_without_the_group, retention_in_the_trash:
+    for case in (keep_after_a_switch, end_of_compaction, expiry_in_the_trash, expiry_without_the_group,
+                 compaction_without_the_group, retention_in_the_trash, purge_of_filtered_messages):
         run = Recorder()
         case(run)
         finding = execute(setup, Plan(1, set(), run.steps, ("flags", "kafka"))).finding

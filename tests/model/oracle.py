@@ -48,6 +48,7 @@ class Message:
     key: str = ""
     partitions: int = 1  # of its topic when it was sent
     may_come_late: bool = False  # the log may have it behind later ones
+    was_refused: bool = False  # its decision, so no client was told that it is committed
 
 
 @dataclasses.dataclass

@@ -77,7 +77,7 @@ class World:
         self.standbys: dict[str, Oracle] = {}  # by node, the most recent last
         self.mistakes: list[tuple[str, Callable[[], object]]] = []  # each with its topic and its undo
         self.deleted: set[str] = set()  # the topics that are in the trash by mistake
-        self.deleted_groups: set[tuple[str, str]] = set()  # likewise, each with its topic
+        self.deleted_groups: dict[tuple[str, str], int] = {}  # likewise, by topic and name: how many messages that had then
         self.last_undo = 0  # a number above those of all earlier messages
         self.keeps_more = False  # than the twin, perhaps, because a setting was reversed or restored
         self.clock_error = 0  # seconds by which a node may be wrong

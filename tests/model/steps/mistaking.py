@@ -130,7 +130,7 @@ def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", ex
         undo_all(world)
     if not choose(world, topic, group) or group == QUEUE:
         return False
-    world.deleted_groups.add((topic.name, group))
+    world.deleted_groups[topic.name, group] = len(topic.messages)
     expires &= not is_kafka(group) and len(topic.groups) > 1 and not world.mistakes and has_backlog(topic, group)
     expires &= group not in topic.configured  # a consumer that returns creates it with its own settings
     topic.groups[group].excuse(DEAD, world.dead_letters(topic, group))
@@ -141,7 +141,7 @@ def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", ex
         world.command("group", "delete", topic.name, group, "--yes")
 
     def bring_back() -> None:
-        world.deleted_groups.remove((topic.name, group))
+        del world.deleted_groups[topic.name, group]
         restore(world, topic.name, group)
         if expires:
             settings.change_group(world, topic, group, {"expires": 0})
@@ -172,11 +172,17 @@ def delete_by_mistake(world: World, topic: Topic) -> bool:
     return undo_later(world, topic, bring_back)
 
 
+def relies_on_history(world: World, topic: Topic) -> bool:
+    """A deleted group gets from there what has come since."""
+    return any(debt.is_open() and debt.message in topic.messages[count:] for (name, group), count in world.deleted_groups.items()
+               if name == topic.name for debt in topic.groups[group].debts.values())
+
+
 @step("mistakes", "topics", weight=2, after="publish", keeps_mistakes=True)
 def age_by_mistake(world: World, topic: Topic) -> bool:
     """A maximum age removes settled and undecided messages for good, and old values of a table cannot be appended."""
     if not begin(world, topic) or topic.was_compacted or world.doubts_settings() or not topic.groups or any(
-            each.state == UNDECIDED for each in topic.messages):
+            each.state == UNDECIDED for each in topic.messages) or relies_on_history(world, topic):
         return False
     before = settings.exported(world, topic.name)
     if before["keep"] != "0ms" or not settings.change_topic(world, topic, {"retain_age": 1000}, settings.INVALID):

@@ -89,12 +89,17 @@ def send(world: World, topic: Topic, via: str, node: int, batch: Batch) -> None:
 def decide(world: World, topic: Topic, outcome: str = "commit", count: int = 100) -> bool:
     """The oldest undecided messages. If a commit is refused, only retention is an excuse."""
     messages = [each for each in topic.messages if each.state == UNDECIDED and each.receipt][:count]
-    receipts = "".join(f"{each.receipt}\n" for each in messages)
+
+    def is_accepted(some: list[Message]) -> bool:
+        receipts = "".join(f"{each.receipt}\n" for each in some)
+        return world.insist(lambda: world.native().call("transaction", outcome, text=receipts),
+                            (*MISSING, "failed", "already_decided", "too_old_to_know"))
+
     for message in messages:
         message.state = CONFIRMED if outcome == "commit" else ROLLED_BACK
-    if messages:
-        world.insist(lambda: world.native().call("transaction", outcome, text=receipts),
-                     (*MISSING, "failed", "already_decided", "too_old_to_know"))
+    if messages and not is_accepted(messages):
+        for message in messages:
+            message.was_refused = not is_accepted([message])
     return bool(messages)
 
 

@@ -1,0 +1,54 @@
+#!/usr/bin/python3
+"""What the twins may differ in, and what they may not."""
+import sys
+import unittest
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+from oracle import CONFIRMED, Group, Message, Topic  # noqa: E402
+from twin import Difference, Twins  # noqa: E402
+from world import Kafka, World  # noqa: E402
+
+
+class Deliveries(unittest.TestCase):
+    def setUp(self) -> None:
+        self.original, self.twin = World(Kafka(""), Path()), World(Kafka(""), Path())
+        self.twins = Twins(self.original, self.twin)
+        for world in self.original, self.twin:
+            topic = world.oracle.topics["orders"] = Topic("orders", groups={"billing": Group()})
+            for number in 1, 3:
+                topic.add(Message(number, 0, state=CONFIRMED))
+
+    def differ(self, ours: set[int], theirs: set[int]) -> bool:
+        self.twins.note_step()
+        for world, numbers in (self.original, ours), (self.twin, theirs):
+            world.reached = {("orders", "billing", each) for each in numbers}
+        try:
+            self.twins.compare_deliveries(self.original.reached, self.twin.reached)
+        except Difference:
+            return True
+        return False
+
+    def test_both_must_deliver_the_same(self) -> None:
+        self.assertTrue(self.differ({1}, {1, 3}))
+        self.assertTrue(self.differ({1, 3}, {1}))
+        self.assertFalse(self.differ({1, 3}, {1, 3}))
+
+    def test_no_fault_or_undo_excuses_a_message_that_the_original_lacks(self) -> None:
+        self.original.was_disturbed = self.original.keeps_more = True
+        self.original.last_undo = 4
+        self.assertTrue(self.differ({1}, {1, 3}))
+
+    def test_an_undo_may_bring_more_of_the_earlier_messages_only(self) -> None:
+        self.original.last_undo = 2
+        self.assertTrue(self.differ({1, 3}, {1}))
+        self.assertFalse(self.differ({1, 3}, {3}))
+
+    def test_a_message_that_only_one_consumer_has_acknowledged_is_not_compared(self) -> None:
+        self.original.oracle.topics["orders"].settle("billing", {1}, "ack", True)
+        self.assertTrue(self.differ(set(), {1, 3}))
+        self.assertFalse(self.differ({3}, {1, 3}))
+
+
+if __name__ == "__main__":
+    unittest.main()
