@@ -115,6 +115,30 @@ TEST_CASE("keeping begins again while the entry that ends it is not committed") 
   CHECK(log_start_of(s.groups()) == message_offset{});
 }
 
+TEST_CASE("a minimum retention takes over the history that keeping for a group has left out") {
+  keeping_story s;
+  s.cluster.bounds.partitions.retention_interval = 100ms;
+  const auto set = [&s](const retention_settings& settings) {
+    s.input.leader->served().retention(s.cluster.now()).set(settings);
+    s.cluster.pass(grace / 2);
+  };
+  set({.history = 1h});
+  s.input.leader->served()
+      .groups(s.cluster.now())
+      .seek(lease_group, {.where = seek_target::kind::offset, .offset = second_message},
+            [](const auto& done) { REQUIRE(done); });
+  s.input.leader->start_reader();
+  s.cluster.pass(grace);
+  s.begin_outage();
+  s.cluster.pass(grace);
+  REQUIRE(s.groups().owed_or_promised() == std::vector<offset_range>{{{}, second_message}});
+  set({.keep = 1h, .history = 1h});
+  s.end_outage();
+  s.cluster.pass(60 * grace);
+  CHECK(s.groups().owed_or_promised() ==
+        std::vector<offset_range>{{{}, s.input.follower.next_offset()}});
+}
+
 TEST_CASE("the wait for a Kafka group does not run out while its coordinator lacks its records") {
   keeping_story s;
   group_policy of_kafka;

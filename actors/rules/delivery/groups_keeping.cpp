@@ -94,6 +94,11 @@ message_offset groups_state::history_start() const {
   return std::min(first, content_->next);
 }
 
+bool groups_state::has_unpromised_from(message_offset first) const {
+  const auto unkept = content_->unkept.inside({first, content_->next});
+  return !unkept.empty() && !without(unkept, content_->settled_for_good().ranges()).empty();
+}
+
 message_offset groups_state::settled_at(wall_time then) const {
   return content_->last_stamp <= then ? first_unread(*this) : history().settled_at(then);
 }

@@ -116,6 +116,8 @@ public:
   [[nodiscard]] const partition_history& history() const;
   /// The first message that history would keep; without history, the log's end.
   [[nodiscard]] message_offset history_start() const;
+  /// Whether keeping leaves out a message from `first` on that is still stored.
+  [[nodiscard]] bool has_unpromised_from(message_offset first) const;
   /// Every group had settled the earlier messages at that time, as far as history knows.
   [[nodiscard]] message_offset settled_at(wall_time then) const;
   /// The part of the range that no reader may get: retention or a request has dropped it, or it was

@@ -123,6 +123,13 @@ void retention_watch::look_at_retention() {
   auto seen = lead.state().keeper().look(all, groups.kept_from(), now.wall, reach,
                                          groups.transactions().retention_end(),
                                          [&lead](milliseconds age) { return lead.held_for(age); });
+  // Keeping that began for a missing group has left out the history between unsettled messages.
+  if (takes_history && settings().keep > milliseconds{0} && groups.kept_from() &&
+      groups.has_unpromised_from(reach)) {
+    if (!seen.change)
+      seen.change = retention_record{lead.state().dropped_below(), groups.kept_from()};
+    seen.change->keeps_unread = true;
+  }
   if (seen.change)
     seen.change->keeps_history = seen.change->keeps_unread && takes_history;
   add_history(seen.change);
