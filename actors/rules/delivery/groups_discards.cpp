@@ -54,7 +54,8 @@ offset_ranges discarded_without_claim(const groups_state::content& all) {
   return left;
 }
 
-/// Of seekable messages, those that no group with a claim has received, and one has discarded.
+/// Of seekable messages that count as settled, those that no group with a claim has received, and
+/// one has discarded.
 offset_ranges unreceived_of(const groups_state::content& all, const offset_ranges& messages) {
   auto left = without(messages, discarded_without_claim(all));
   std::multimap<std::string_view, const offset_set*> discarded;
@@ -64,7 +65,9 @@ offset_ranges unreceived_of(const groups_state::content& all, const offset_range
     const auto& [name, each] = *at;
     if (each.policy().claims_nothing)
       continue;
-    auto received = common(left, each.settled().inside({each.start_offset(), all.next}));
+    const offset_range own{std::min(each.start_offset(), all.next), all.next};
+    // With history, it may be replaying what it has received.
+    auto received = common(left, all.history.from() ? to_set({own}) : each.settled().inside(own));
     for (auto [item, end] = discarded.equal_range(name); item != end && !received.empty(); ++item)
       received = without(received, item->second->ranges());
     if (!received.empty())
@@ -274,11 +277,14 @@ void groups_state::content::reopened(group& g, const std::vector<offset_range>& 
     listener->reopened(g, messages);
 }
 
-/// History that one group replays is no work for a later one.
+/// History that one group replays is no work for a later one, unless it comes from that group's own
+/// items of the trash.
 void groups_state::content::replayed(group& g, const std::vector<offset_range>& messages,
                                      const discard_terms& terms, groups_listener* listener) {
-  const auto from_history =
-      without(common(messages, history.ranges(next)), trash.seekable().ranges());
+  auto from_history = common(messages, history.ranges(next));
+  for (const auto& [id, item] : trash.items())
+    if (item.label.group == g.name() && is_seekable(item.label.terms.cause))
+      from_history = without(from_history, item.messages.ranges());
   const offset_set settled{common(from_history, settled_by_all.ranges())};
   reopened(g, messages, terms, listener);
   settled_by_all.unite(settled);

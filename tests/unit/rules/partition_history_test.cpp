@@ -186,6 +186,18 @@ TEST_CASE("history that one group replays is no work for a later one", "[history
   CHECK(p.unsettled("new") == ranges{range(60, 100)});
 }
 
+TEST_CASE("a replay is no work for a later group, also where another has filtered it",
+          "[history]") {
+  history_state p;
+  p.change(group_action::create, "picky");
+  p.filter("picky", {range(60, 100)});
+  p.ack("g", {range(60, 100)});
+  p.change(group_action::seek, "g", 0);
+  p.change(group_action::create, "new");
+  CHECK(p.unsettled("g") == ranges{range(0, 100)});
+  CHECK(p.unsettled("new").empty());
+}
+
 TEST_CASE("a group that was created again gets by a restore what it passed over", "[history]") {
   history_state p;
   p.change(group_action::create, "h");
