@@ -170,12 +170,17 @@ def publish_later(world: World, to_queues: bool) -> None:
     world.apply_settings()
 
 
-def finish(world: World, features: set[str], ended: float) -> tuple[set[int], set[tuple[str, str, int]]]:
-    """@returns the messages that consumers held until the end, and what the drain brought"""
+def end_clients(world: World, features: set[str], ended: float) -> set[int]:
+    """@returns the messages that consumers held until the end"""
     held = settle_down(world, ended)
     if "trash" in features:  # a purge spares what a vanished HTTP consumer holds, and no debt makes the drain wait for that
         time.sleep(max(0, (ended if world.original else time.monotonic()) + LEASE + 1 - time.monotonic()))
     restart_kafka_consumers(world)
+    return held
+
+
+def finish(world: World, features: set[str]) -> set[tuple[str, str, int]]:
+    """After `end_clients`. @returns what the drain brought"""
     publish_later(world, to_queues=False)
     if world.is_waybill:
         add_latecomers(world, "latecomer", False)
@@ -193,4 +198,4 @@ def finish(world: World, features: set[str], ended: float) -> tuple[set[int], se
         if "trash" in features:
             check_trash(world)
         world.check_processes()
-    return held, drained
+    return drained

@@ -14,7 +14,7 @@ from pathlib import Path
 import features
 import settings
 from clients import http_api
-from ending import finish
+from ending import end_clients, finish
 from oracle import CONFIRMED, EXPIRED, LASTING, RETENTION, UNUSED, Finding
 from planner import Plan
 from steps import KINDS, Step
@@ -113,8 +113,8 @@ def play(world: World, plan: Plan) -> set[int]:
     """@returns the messages that the broker has kept until the end"""
     for number, step in enumerate(plan.steps, 1):
         take(world, number, step)
-    held, drained = finish(world, plan.features, time.monotonic())
-    return held | {number for *_, number in drained}
+    held = end_clients(world, plan.features, time.monotonic())
+    return held | {number for *_, number in finish(world, plan.features)}
 
 
 @contextlib.contextmanager
@@ -133,11 +133,14 @@ def play_on_twins(twins: Twins, plan: Plan) -> tuple[set[Delivery], set[Delivery
             take(twins.twin, number, step)
         twins.note_step()
     undo_all(twins.original)
-    twins.note_step()
     ended = time.monotonic()
-    _, ours = finish(twins.original, plan.features, ended)
+    end_clients(twins.original, plan.features, ended)
     with blaming_the_twin():
-        return ours, finish(twins.twin, plan.features, ended)[1]
+        end_clients(twins.twin, plan.features, ended)
+    twins.note_step()
+    ours = finish(twins.original, plan.features)
+    with blaming_the_twin():
+        return ours, finish(twins.twin, plan.features)
 
 
 def compare_all(*comparisons: Callable[[], None]) -> None:

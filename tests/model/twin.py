@@ -33,7 +33,8 @@ def fates(world: World) -> set[tuple[Any, ...]]:
     return {(each.number, each.state) for topic in topics for each in topic.messages} | {
         (number, topic.name, name, frozenset(debt.excuses), debt.may_be_gone, group.held.get(number), number in group.rejected)
         for topic in topics for name, group in [*topic.groups.items(), ("", topic.unread)]
-        for number, debt in group.debts.items()}
+        for number, debt in group.debts.items()} | {
+        (number, topic, group) for topic, group, number in world.reached if group.startswith(VISITOR)}
 
 
 def by_chance(world: World, is_disturbed: bool) -> set[int]:

@@ -13,6 +13,7 @@ from oracle import VISITOR, Message
 from support.kafka_python import ignore_closed_connections
 
 QUIET: dict[str, Any] = {"log_level": 0}
+ANY_PARTITION = -1
 ignore_closed_connections()
 
 
@@ -33,9 +34,12 @@ def publish(address: str, batch: Batch) -> None:
             batch.confirm(message)
 
     with guarded():
-        producer.list_topics(batch.topic, timeout=TIMEOUT)  # librdkafka would otherwise wait up to a second before it asks
+        # librdkafka would otherwise wait up to a second before it asks.
+        partitions = len(producer.list_topics(batch.topic, timeout=TIMEOUT).topics[batch.topic].partitions)
+        # Without a key it would draw a partition, and another one for the twin.
+        partition = ANY_PARTITION if batch.key or not partitions else batch.messages[0].number % partitions
         for message in batch.messages:
-            producer.produce(batch.topic, batch.body(message), batch.key or None, headers=batch.headers(),
+            producer.produce(batch.topic, batch.body(message), batch.key or None, partition, headers=batch.headers(),
                              on_delivery=functools.partial(report, message))
         producer.flush(TIMEOUT + 1)
 
