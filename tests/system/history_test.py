@@ -293,7 +293,7 @@ def settings_that_were_set_again_stay_and_are_named(node: Node) -> None:
     consumed(node, "reset-up", "shipping")
     node.waybill.call("group", "set", "reset-up", "billing", "--attempts", "5")
     status, said = node.waybill.try_call("trash", "restore", "reset-up")
-    must("the restore says what differs", status == 1 and "another attempts" in " ".join(said.split()), said)
+    must("the restore says what differs", status == 1 and "its new setting attempts" in " ".join(said.split()), said)
     must("the messages are back", consumed(node, "reset-up", "billing") == ORDERS)
 
 
