@@ -108,6 +108,8 @@ struct node_context {
   std::atomic<bool> is_disk_nearly_full{false}; ///< as `disk_host::is_nearly_full`
   link_outages outages;                         ///< kept by the partition and link supervisors
 
+  /// Rises before the leaders of a deleted or renamed topic end, which outdates lookups.
+  std::atomic<std::uint64_t> topics_ended{0};
   /// Only rises once the cluster has a topic; kept by the version keeper.
   std::atomic<std::uint32_t> cluster_version{newest_cluster_version};
   restored_directory restored; ///< set before any partition starts

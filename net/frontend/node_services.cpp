@@ -33,6 +33,7 @@ bool node_services::is_single_node() const { return context_->cluster.is_single_
 bool node_services::is_development() const { return context_->development; }
 bool node_services::is_coordinator_up() const { return context_->coordinator_up; }
 bool node_services::is_disk_full() const { return context_->disk_full; }
+std::uint64_t node_services::topics_ended() const { return context_->topics_ended; }
 const std::string& node_services::data_dir() const { return context_->label.data_dir; }
 const store& node_services::data() const { return *context_->data; }
 peer_board& node_services::peers() const { return *context_->peers; }

@@ -89,6 +89,8 @@ public:
   /// The topic's partition count, given one that it has had.
   [[nodiscard]] std::uint32_t partitions_of(topic_id topic, std::uint32_t known) const;
   [[nodiscard]] bool is_disk_full() const;
+  /// Rises whenever a topic is deleted or renamed.
+  [[nodiscard]] std::uint64_t topics_ended() const;
   [[nodiscard]] const std::string& data_dir() const;
   [[nodiscard]] const store& data() const;
   [[nodiscard]] peer_board& peers() const;

@@ -13,7 +13,8 @@ namespace waybill::frontend {
 /// requests without deduplication.
 struct recent_topic {
   resolved_ptr topic;
-  table_ptr users; ///< by which the login was authorized
+  table_ptr users;                ///< by which the login was authorized
+  std::uint64_t topics_ended = 0; ///< the node's count before the lookup
   std::map<std::uint32_t, std::shared_ptr<producer>> producers{}; ///< by their one partition
 };
 
@@ -83,7 +84,8 @@ private:
   bool find_recent() {
     if (const auto found = scope_.recent_topics.find(key_); found != scope_.recent_topics.end())
       recent_ = found->second.lock();
-    return recent_ && recent_->users == on_.node().access.users->table();
+    return recent_ && recent_->users == on_.node().access.users->table() &&
+           recent_->topics_ended == on_.node().topics_ended();
   }
 
   /// The topic may have been replaced by another of its name.
@@ -115,6 +117,7 @@ private:
 
   task<std::optional<failure>> look_up() {
     auto users = on_.node().access.users->table();
+    const auto topics_ended = on_.node().topics_ended();
     if (auto why = open_client())
       co_return why;
     const pending<result<resolved_ptr>> answer{on_};
@@ -123,7 +126,7 @@ private:
     const auto found = co_await answer;
     if (!found)
       co_return found.error();
-    remember({*found, std::move(users)});
+    remember({*found, std::move(users), topics_ended});
     co_return std::nullopt;
   }
 

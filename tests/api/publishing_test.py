@@ -162,14 +162,16 @@ def a_refusing_partition_is_told(served: Served) -> None:
 def a_replaced_topic_gets_the_next_message(served: Served) -> None:
     """Requests in quick succession share a lookup of their topic, and a producer."""
     topic = "/v1/topics/replaced"
-    for partitions in (1, 1, 2, 2, 1):
-        served.api.call("PUT", topic, None, {"partitions": partitions})
-        receipts = [send(served.api, "replaced", "x", partition=partitions - 1)["receipts"][0] for _ in range(2)]
-        must("the messages are the new topic's first",
-             [each.partition("@")[0] for each in receipts] == [f"replaced/{partitions - 1}/{at}" for at in range(2)], receipts)
-        served.api.call("DELETE", topic, {"confirm": "replaced"})
-    told = served.api.refused(404, "unknown_topic", "POST", link("replaced"), None, "x")
-    must("a deleted topic takes nothing", told["outcome"] == "not-taken", told)
+    for _ in range(20):  # a request may reach a deleted topic's leader just as that ends
+        for partitions in (1, 1, 2, 2, 1):
+            served.api.call("PUT", topic, None, {"partitions": partitions})
+            receipts = [send(served.api, "replaced", "x", partition=partitions - 1)["receipts"][0] for _ in range(2)]
+            must("the messages are the new topic's first",
+                 [each.partition("@")[0] for each in receipts] == [f"replaced/{partitions - 1}/{at}" for at in range(2)],
+                 receipts)
+            served.api.call("DELETE", topic, {"confirm": "replaced"})
+        told = served.api.refused(404, "unknown_topic", "POST", link("replaced"), None, "x")
+        must("a deleted topic takes nothing", told["outcome"] == "not-taken", told)
 
 
 def users_are_kept_apart(served: Served) -> None:

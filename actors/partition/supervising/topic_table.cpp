@@ -224,6 +224,7 @@ void topic_table::rename(topic& t, const std::string& name, const topic_record& 
   t.record.partitions = 0; // it is counted anew
   set_record(t, record);
   all_.scope.node->figures->forget(record.id);
+  ++all_.scope.node->topics_ended;
   const failure why = t.is_in_trash()
                           ? failure{ec::unknown_topic, "the topic \"" + former + "\" was deleted"}
                           : failure{ec::partition_offline, "the topic is being restored; repeat"};
@@ -360,6 +361,7 @@ void topic_table::look_at_gauges() {
 // ---- A topic's end ------------------------------------------------------------------------------
 
 void topic_table::end(topic& t) {
+  ++all_.scope.node->topics_ended;
   for (auto& each : t.partitions)
     each.end_children({ec::unknown_topic, "the topic \"" + t.name + "\" was deleted"});
   end_copies(t);
