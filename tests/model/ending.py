@@ -14,6 +14,7 @@ from world import LEASE, MISSING, SILENCE_MAX, World
 
 TIMERS = 2.5  # seconds after which every short delay, time to live and retention has had its effect
 RESCUE = "rescued"
+LATECOMER = "latecomer"  # a group that is created after the last step
 LATER_NUMBER = 99_000  # above those of all steps
 LATER_KEYS = "defgh"  # they reach most partitions
 
@@ -183,7 +184,7 @@ def finish(world: World, features: set[str]) -> set[tuple[str, str, int]]:
     """After `end_clients`. @returns what the drain brought"""
     publish_later(world, to_queues=False)
     if world.is_waybill:
-        add_latecomers(world, "latecomer", False)
+        add_latecomers(world, LATECOMER, False)
     for topic in world.oracle.topics.values() if "only_kafka" in features else ():
         topic.visitors.add(f"{VISITOR}last.{topic.name}")
     drained = drain(world)

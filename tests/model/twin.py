@@ -9,7 +9,7 @@ import time
 from typing import Any
 
 import settings
-from ending import drain_group
+from ending import LATECOMER, drain_group
 from oracle import COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
 from steps.consuming import MIRROR
 from world import World
@@ -108,8 +108,9 @@ class Twins:
         for world in self.original, self.twin:
             self.exempt |= by_chance(world, self.has_diverged)
         settled_by_one = {each[2] for each in self.original.reached ^ self.twin.reached if each[1].startswith(VISITOR)} | {
-            each[2] for each in ours - self.twin.reached}
+            each[2] for each in self.original.reached - self.twin.reached if each[:2] in shared or each in ours}
         ours, theirs = ({each for each in found if each[:2] in shared} for found in (ours, theirs))
+        theirs -= {each for each in theirs if each[1] == LATECOMER and each[2] in settled_by_one}
         if found := self.unlike(ours - self.twin.reached, theirs - self.original.reached):
             raise Difference("unlike", "only one of the twins has delivered these", found)
         self.exempt |= settled_by_one  # so a new group may not get them

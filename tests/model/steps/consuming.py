@@ -135,7 +135,8 @@ def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -
 @step("history", weight=3, after="consume", most=2)
 def replay_with_kafka(world: World, topic: Topic) -> bool:
     """A new group begins at `earliest`, and must get the history. An undecided message would hold it up."""
-    if topic.kind or world.is_faulty or any(each.state in (UNCONFIRMED, UNDECIDED) for each in topic.messages):
+    if topic.kind or (world.original or world).is_faulty or any(
+            each.state in (UNCONFIRMED, UNDECIDED) for each in topic.messages):
         return False
     name = f"historian-{next(world.counter)}"
     topic.has_outsiders = topic.was_fetched = True
