@@ -127,6 +127,18 @@ bool json_in(int argc, char** argv) {
                      [](const char* a) { return std::string_view{a} == "--json"; });
 }
 
+/// An unset variable of a shell gives `--name=`. The parser would turn a flag on, and give any
+/// other option the next word.
+void refuse_missing_values(std::span<char* const> words) {
+  for (const std::string_view word : words) {
+    if (word == "--")
+      return;
+    if (word.starts_with("--") && word.find('=') == word.size() - 1)
+      throw option_error{printable(word, 80),
+                         "the value is missing; an empty one is written as --OPTION ''"};
+  }
+}
+
 } // namespace
 
 std::unique_ptr<command_spec> all_commands(context& c) {
@@ -168,6 +180,7 @@ status run_command_line(context& c, int argc, char** argv) {
   auto& app = program->parser();
   try {
     app.parse(argc, argv);
+    refuse_missing_values({argv + 1, argv + argc});
   } catch (const CLI::Success& e) { // --help, --version
     app.exit(e);
     return status::done;

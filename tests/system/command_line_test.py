@@ -308,6 +308,16 @@ def a_slip(cli):
     say("a slip: skipped unread, and back again")
 
 
+def unset_variables(cli):
+    """A script has `--permanent=$FOR_GOOD`, or `--group=$GROUP`."""
+    cli.call("topic", "create", "scripted")
+    cli.call("publish", "scripted", lines=["one"])
+    for words in ("--yes", "--permanent="), ("--group=", "--yes"):
+        status, told = cli.try_call("topic", "purge", "scripted", *words)
+        must(f"{words} is wrong usage", status == 2 and "=: the value is missing" in told, told)
+    must("nothing is purged", "one" in cli.call("browse", "scripted"))
+
+
 def how_long(cli):
     """A topic that keeps what is settled gives it again; what cannot be set is refused."""
     cli.call("topic", "create", "rates", "--keep", "1d")
@@ -369,6 +379,7 @@ def main():
         dead_letters_elsewhere(cli)
         another_place(cli)
         a_slip(cli)
+        unset_variables(cli)
         how_long(cli)
         times(cli)
         status, _ = cli.audit()
