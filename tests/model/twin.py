@@ -12,6 +12,7 @@ import settings
 from ending import LATECOMER, drain_group
 from oracle import COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
 from steps.consuming import MIRROR
+from steps.declaring import COPY_GROUP
 from world import World
 
 Delivery = tuple[str, str, int]  # topic, group, message
@@ -110,6 +111,7 @@ class Twins:
         settled_by_one = {each[2] for each in self.original.reached ^ self.twin.reached if each[1].startswith(VISITOR)} | {
             each[2] for each in self.original.reached - self.twin.reached if each[:2] in shared or each in ours}
         ours, theirs = ({each for each in found if each[:2] in shared} for found in (ours, theirs))
+        ours -= {each for each in ours if each[1] == COPY_GROUP and not self.is_compared(f"{MIRROR}-{each[0]}")}
         theirs -= {each for each in theirs if each[1] == LATECOMER and each[2] in settled_by_one}
         if found := self.unlike(ours - self.twin.reached, theirs - self.original.reached):
             raise Difference("unlike", "only one of the twins has delivered these", found)

@@ -5,8 +5,10 @@ import unittest
 from pathlib import Path
 
 sys.dont_write_bytecode = True
+from ending import LATECOMER  # noqa: E402
 from oracle import CONFIRMED, Group, Message, Topic  # noqa: E402
-from twin import Difference, Twins  # noqa: E402
+from steps.declaring import COPY_GROUP  # noqa: E402
+from twin import Delivery, Difference, Twins  # noqa: E402
 from world import Kafka, World  # noqa: E402
 
 
@@ -43,6 +45,31 @@ class Deliveries(unittest.TestCase):
         self.original.last_undo = 2
         self.assertTrue(self.differ({1, 3}, {1}))
         self.assertFalse(self.differ({1, 3}, {3}))
+
+    def lacks_at_the_end(self, group: str, ours_earlier: set[Delivery]) -> bool:
+        """Message 1 comes to `group` on the twin alone."""
+        for world in self.original, self.twin:
+            world.oracle.topics["orders"].groups[group] = Group()
+        self.original.last_undo, self.original.reached = 2, ours_earlier
+        self.twins.note_step()
+        try:
+            self.twins.compare_deliveries(set(), {("orders", group, 1)})
+        except Difference:
+            return True
+        return False
+
+    def test_only_a_new_group_may_lack_what_an_undo_has_brought_to_another(self) -> None:
+        self.assertTrue(self.lacks_at_the_end("shipping", {("orders", "billing", 1)}))
+        self.assertTrue(self.lacks_at_the_end(LATECOMER, set()))
+        self.assertFalse(self.lacks_at_the_end(LATECOMER, {("orders", "billing", 1)}))
+
+    def test_a_copy_may_leave_messages_to_its_group_only_after_an_undo(self) -> None:
+        for world in self.original, self.twin:
+            world.oracle.topics["orders"].groups[COPY_GROUP] = Group()
+        left = {("orders", COPY_GROUP, 3)}
+        self.assertRaises(Difference, self.twins.compare_deliveries, left, set())
+        self.assertTrue(self.lacks_at_the_end(COPY_GROUP, set()))
+        self.twins.compare_deliveries(left, set())
 
     def test_a_message_that_only_one_consumer_has_acknowledged_is_not_compared(self) -> None:
         self.original.oracle.topics["orders"].settle("billing", {1}, "ack", True)
