@@ -19,7 +19,7 @@ def with_pika(stage: Stage) -> None:
         stage.start("topic create", []).finish()
     else:
         stage.section.command("topic create")
-        imitate_topic(stage.broker.urls()[0], "orders", "billing")
+        imitate_topic(stage.broker.urls()[0], "orders", "payments")
     orders_outlive_the_leader(stage, "orders", "send.py", "work.py")
 
 
