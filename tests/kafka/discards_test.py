@@ -58,6 +58,17 @@ def so_does_one_that_was_reset_to_the_end(node: Node) -> None:
     must("the next group gets the backlog", consumed(node, "reset", "billing", len(BACKLOG)) == BACKLOG)
 
 
+def so_does_one_whose_first_commit_comes_after_a_restart(node: Node) -> None:
+    with_backlog(node, "outlasted")
+    with contextlib.closing(brokers.consumer(node.kafka, "watcher", {"auto.offset.reset": "latest"})) as watcher:
+        watcher.subscribe(["outlasted"])
+        until("the watcher has its partition", lambda: watcher.consume(1, 0.1) == [] and watcher.assignment())
+    node.stop()
+    node.start()
+    commit(node, "outlasted", "watcher", len(BACKLOG))
+    must("the next group gets the backlog", consumed(node, "outlasted", "billing", len(BACKLOG)) == BACKLOG)
+
+
 def beside_another_reader_the_backlog_becomes_history(node: Node) -> None:
     """Nobody can tell whose fetch it was, so the commit is an ack."""
     with_backlog(node, "peeked")
@@ -200,7 +211,8 @@ def a_group_that_moves_by_the_manual_misses_nothing(node: Node) -> None:
 def main() -> None:
     with brokers.kafka_node(parse_bin(__doc__), "--delivery.timed-max=40", "--kafka.rebalance-delay=0ms") as node:
         brokers.run_cases(node, a_consumer_that_starts_at_the_end_leaves_the_backlog,
-                          so_does_one_that_was_reset_to_the_end, beside_another_reader_the_backlog_becomes_history,
+                          so_does_one_that_was_reset_to_the_end, so_does_one_whose_first_commit_comes_after_a_restart,
+                          beside_another_reader_the_backlog_becomes_history,
                           a_commit_beyond_what_was_fetched_can_be_undone, so_can_one_after_a_restart,
                           deleted_records_come_back_for_stopped_groups,
                           purged_records_are_not_fetched, keeping_covers_unread_records, so_does_keeping_for_longer,

@@ -213,8 +213,8 @@ class World:
         self.oracle.apply_settings(time.time() + self.clock_error)
 
     def note_start_at_end(self, topic: Topic) -> None:
-        """A Kafka group's first commit acknowledges the backlog, unless its leader knows that nobody has fetched it."""
-        if topic.was_fetched or self.is_waybill and (self.is_faulty or len(self.cluster.nodes) > 1):
+        """A Kafka group's first commit acknowledges the backlog, unless nobody has fetched it."""
+        if topic.was_fetched:
             topic.unread.excuse(ACKED)
 
     def note_deliveries(self, reading: Reading, checks_order: bool = True) -> None:

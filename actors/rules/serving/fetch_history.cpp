@@ -88,9 +88,11 @@ fetch_history::doubt fetch_history::check_commit(const std::string& group,
   if (reopened < end)
     for (const auto& each : common(outside, {{reopened, end}}))
       doubted.add(each);
-  // What lies before a proven jump was jumped over too.
-  const bool has_jumped =
-      is_known ? !doubted.empty() : !without(doubted.ranges(), unknown_.inside(open)).empty();
+  // What lies before a proven jump was jumped over too. A first commit needs no proof, since the
+  // group may have started at the end under an earlier leader.
+  const bool has_jumped = is_known || !position
+                              ? !doubted.empty()
+                              : !without(doubted.ranges(), unknown_.inside(open)).empty();
   if (has_jumped || (was_ahead && !doubted.inside({floor, *position}).empty()))
     return {position ? discard_cause::unfetched_commit : discard_cause::start_at_end,
             doubted.ranges()};
