@@ -22,8 +22,8 @@ Short options mean the same in every command: -s servers, -g group, -k key, -p p
 maximum count, -f follow, -y skip confirmation.
 
 Exit status: 0 success; 1 failure (audit: the books do not balance, or were not all audited; verify:
-a receipt is not in the log); 2 usage error; 3 publish gave up on messages, or copy missed some; 4
-alarms are active (alarms).
+a receipt is not in the log); 2 usage error; 3 some messages were given up, failed, left out or
+left undecided; 4 alarms are active, or outbox status has found a problem.
 Example: waybill topic create orders --partitions 4)";
 
 void add_access_options(command_spec& app, client_options& to) {

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The examples of the pages on filters and transactions succeed on a node, and print what the pages show.
+"""The examples of the pages on using Waybill succeed on a node, and print what the pages show.
 
 Example: tests/docs/examples_test.py --bin build/release/apps
 """
@@ -14,11 +14,14 @@ from support.checks import must, say  # noqa: E402
 from support.programs import a_node, parse_bin  # noqa: E402
 from support.transcript import matches, steps  # noqa: E402
 
+PAGES = ("publishing.md", "consuming.md", "dead-letters.md", "filters.md", "transactions.md", "atomic.md", "cli.md", "trash.md",
+         "retention.md", "compaction.md", "partitions.md", "copying.md", "audit.md")
+
 
 def main() -> None:
     with a_node(parse_bin(__doc__).resolve(), "manual") as (cli, work):
         environment = cli.environment | {"PATH": f"{cli.program.parent}{os.pathsep}{os.environ['PATH']}"}
-        for page in ("filters.md", "transactions.md", "atomic.md"):
+        for page in PAGES:
             examples = list(steps(ROOT / "docs" / page))
             must(f"{page} has examples", examples)
             for command, shown in examples:

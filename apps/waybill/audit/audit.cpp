@@ -31,8 +31,8 @@ its hash chain, and compares it with the broker's counters (the books), both by 
 checksum of the offsets:
   a partition   confirmed = live + dropped
   a group       arrived = acked + ready + leased + delayed + dead + redriven + purged + for others.
-                Messages that are filtered, undecided, rolled back, skipped by a seek or deleted
-                unread by retention are added on the right, and messages that a seek made
+                Messages that are filtered, undecided, rolled back, compacted, skipped by a seek or
+                deleted unread by retention are added on the right, and messages that a seek made
                 deliverable again on the left
   transactions  prepared = undecided + committed + rolled back + expired, per partition. Expired
                 messages were undecided when the topic's retention deleted them

@@ -23,9 +23,9 @@ Continuously, to another cluster:
   waybill copy orders orders --follow --to-server site-b:7411 \
     --to-secret-file site-b.token --to-ca site-b.crt
 
-TO must exist. Keys, headers, bodies, timestamps and the order per key are preserved. If both topics
-have the same number of partitions, each message keeps its partition; otherwise its key selects one.
-The messages get new ids.
+TO must exist. Keys, headers, bodies, delivery and expiry times, and the order per key are
+preserved. If both topics have the same number of partitions and the same partitioner, each message
+keeps its partition; otherwise its key selects one. The messages get new ids and publish times.
 
 The copy consumes FROM as a group. Like any new group, it gets the messages that some group has not
 yet settled, and those that the topic retains (--keep). To copy the topic's history too, create the
@@ -38,7 +38,7 @@ Of prepared messages, only committed ones are copied, as plain messages. A parti
 undecided message until it is decided. The group must have no filter.
 
 After a crash of either cluster or of this command, run the same command again: it resumes without
-duplicates, as long as the target remembers its producers (by default, 7 days after their last use).
+duplicates, unless its producers were released at the target with `topic release-producer`.
 The target skips messages that it already got from this group, even after a seek. To copy them
 again, use another --group. Where it cannot be proved what the target has, as after a restore of the
 source or a seek back over skipped messages, the command acknowledges nothing more and fails.

@@ -387,7 +387,8 @@ void add_group_commands(command_spec& app, context& c) {
   auto* reason = group->add_subcommand("why", "Explain why a group is stuck, and what to do");
   add_names(*reason, c, *s);
   reason->footer("For each partition, the first cause that applies is shown: it has no leader; it "
-                 "is waiting for replicas; there is no consumer; consumers hold messages without "
+                 "is waiting for replicas; there is no consumer; a transaction is undecided; "
+                 "consumers hold messages without "
                  "acknowledging any; messages keep failing for the same reason; messages are "
                  "blocked by an earlier one with the same key, or are not due yet; a limit has "
                  "paused the group; or messages arrive faster than they are consumed.\n"

@@ -54,12 +54,12 @@ bytes, and another version of zstd would produce different ones.
 --producer NAME makes publishing resumable. Lines (records with --csv) are numbered from 1, and
 assigned to partitions by key or in blocks of 1,000. The node reports the last line that it has in
 each partition, and only later lines are sent. Running the same command on the same input, or on an
-input with appended lines, therefore creates no duplicates. This holds while the node remembers the
-producer (by default, 7 days after its last use) and only one process uses the name: a second
-process fences the first. After a failure, the command stops instead of sending later lines: run it
-again. When reading a file, a partition that has no leader at the start does not block the others. A
-line longer than 64 KiB is always resent, and the node deduplicates it. If an earlier release
-started sending the input with carriage returns, they are kept.
+input with appended lines, therefore creates no duplicates. This holds until the name is released
+with `topic release-producer`, and while only one process uses it: a second process fences the
+first. After a failure, the command stops instead of sending later lines: run it again. When reading
+a file, a partition that has no leader at the start does not block the others. A line longer than
+64 KiB is always resent, and the node deduplicates it. If the lines that the node has were sent with
+carriage returns, they are kept.
 
 The node detects a different input under the same producer name by the last lines that it has, and
 the input is refused. So is an input that ends before those lines.

@@ -31,8 +31,8 @@ constexpr const char* replay_explanation =
 
 Seeks each group of the inbox back to the oldest message in its topic. Messages that the database
 has no record of are processed again, and the rest are recognised as duplicates. Messages that were
-skipped or purged manually are also redelivered. The topic's --keep must be at least the age of the
-backup.
+skipped or purged manually are also redelivered. The topic's history or --keep must reach back to
+the backup.
 
 --since limits how far back the groups go. It refers to the publish time, so use the time of the
 backup minus the longest time that a message had been waiting then. A group is never moved past an

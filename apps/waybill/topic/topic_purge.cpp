@@ -28,12 +28,11 @@ std::string purged_text(const purge_settings& s, const purge_sums& all, const to
               (s.dry_run ? " would be purged; nothing was changed.\n" : " purged.\n");
   if (all.undecided > 0)
     text += paragraph(skipped_undecided_text(all.undecided));
+  const auto* const also = s.dry_run ? "It would also take " : "It also took ";
   if (all.skipped > 0)
-    text += (s.dry_run ? "So would " : "So were ") + counted(all.skipped, "message") +
-            " that `group seek` had skipped.\n";
+    text += also + counted(all.skipped, "message") + " that `group seek` had skipped.\n";
   if (all.history > 0)
-    text += (s.dry_run ? "So would " : "So were ") + counted(all.history, "settled message") +
-            " of the topic's history.\n";
+    text += also + counted(all.history, "settled message") + " of the topic's history.\n";
   if (const auto keep = topic.retention.keep.value_or(milliseconds{0}); keep > milliseconds{0})
     text += "The topic keeps settled messages for " + to_string(keep) +
             ": they stay on disk until then.\n";
