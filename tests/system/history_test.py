@@ -306,6 +306,20 @@ def a_purge_after_a_deletion_is_undone_for_both(node: Node) -> None:
     must("both get everything", consumed(node, "twice", "billing") == consumed(node, "twice", "shipping") == ORDERS)
 
 
+def so_it_is_if_the_group_returns_first(node: Node) -> None:
+    for topic, is_created_again in ("reversed", False), ("rejoined", True):
+        create(node, topic, groups=["billing", "shipping"])
+        node.waybill.call("group", "delete", topic, "shipping", "--yes")
+        node.waybill.call("publish", topic, lines=ORDERS)
+        node.waybill.call("topic", "purge", topic, "--yes")
+        if is_created_again:
+            node.waybill.call("group", "set", topic, "shipping")
+        node.waybill.call("trash", "restore", topic, "--group", "shipping")
+        must("the purge still holds", ready(node, topic, "shipping") == 0)
+        node.waybill.call("trash", "restore", topic)
+        must("until it is undone", [ready(node, topic, each) for each in ("billing", "shipping")] == [len(ORDERS)] * 2)
+
+
 def a_partition_without_an_item_is_named(node: Node) -> None:
     create(node, "partial", "--partitions", "2", groups=["billing"])
     node.waybill.call("group", "delete", "partial", "billing", "--yes")
@@ -362,7 +376,7 @@ CASES: list[Callable[[Node], AfterRestart | None]] = [
     a_commit_after_a_restart_is_an_ack, a_restored_group_returns_in_every_partition, a_restore_leaves_a_deleted_groups_item,
     it_returns_in_added_partitions_too, a_worker_that_restarts_does_not_spoil_the_undo,
     settings_that_were_set_again_stay_and_are_named, a_purge_after_a_deletion_is_undone_for_both,
-    a_partition_without_an_item_is_named, a_purge_of_a_queues_group_is_one_of_its_topic]
+    so_it_is_if_the_group_returns_first, a_partition_without_an_item_is_named, a_purge_of_a_queues_group_is_one_of_its_topic]
 
 
 def main() -> None:

@@ -76,6 +76,29 @@ offset_ranges unreceived_of(const groups_state::content& all, const offset_range
   return left;
 }
 
+/// A purge of all groups made no item for a group that was removed then. The group gets one when it
+/// returns, so that the two can be undone in either order.
+/// @param absence the messages that came while it was removed
+void share_purges(groups_state::content& all, const group& g, const offset_ranges& absence) {
+  const offset_range stored{all.reopenable_from(), all.next};
+  auto missed =
+      common(common(absence, all.history.purged().inside(stored)), g.settled().inside(stored));
+  for (const auto& each : all.addressed)
+    missed = without(missed, {each.offsets});
+  for (const auto& [id, item] : all.trash.items())
+    if (!missed.empty() && item.label.group == g.name())
+      missed = without(missed, item.messages.ranges());
+  std::vector<std::pair<discard_terms, offset_ranges>> shares;
+  for (const auto& [id, item] : all.trash.items())
+    if (!missed.empty() && item.label.terms.cause == discard_cause::purge &&
+        is_restored_in_place(item.label)) {
+      shares.emplace_back(item.label.terms, common(missed, item.messages.ranges()));
+      missed = without(missed, shares.back().second);
+    }
+  for (const auto& [terms, messages] : shares)
+    all.trash.add({.group = g.name(), .terms = terms}, messages, {});
+}
+
 } // namespace
 
 // ---- Discarding ---------------------------------------------------------------------------------
@@ -312,8 +335,12 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   const auto messages = item->messages.inside({reopenable_from(), next});
   const auto dead_letters = item->dead_letters.ranges();
   const auto passed_over = item->label.passed_over;
-  if (find(r.group) == nullptr)
+  const bool is_removal = item->label.policy.has_value();
+  auto absence = passed_over;
+  if (find(r.group) == nullptr) {
+    absence = to_set({{item->label.log_end, next}});
     create_as_removed(r, listener);
+  }
   if (!is_in_place)
     return;
   auto& g = *find(r.group);
@@ -346,6 +373,8 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   trash.remove_dead_letters(is_it, dead_letters, removal_by(r.discard, trash_exit::restored));
   if (is_empty)
     trash.end_if_empty(id, removal_by(r.discard, trash_exit::restored));
+  if (is_removal)
+    share_purges(*this, g, absence);
 }
 
 void groups_state::content::release(const group_record& r) {
