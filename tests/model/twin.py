@@ -10,7 +10,7 @@ from typing import Any
 
 import settings
 from ending import LATECOMER, drain_group
-from oracle import COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
+from oracle import ACKED, COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
 from steps.consuming import MIRROR
 from steps.declaring import COPY_GROUP
 from world import World
@@ -48,7 +48,9 @@ def by_chance(world: World, is_disturbed: bool) -> set[int]:
         numbers |= {number for group in [*topic.everybody(), topic.history] for number, debt in group.debts.items()
                     if debt.excuses & timers}
         numbers |= {number for group in topic.groups.values() for number in group.dying if is_disturbed}
-    return numbers
+    # A dead letter that waits for room arrives at a retry, before or after its target is deleted or purged.
+    return numbers | {debt.message.number for _, debt in world.oracle.debts()
+                      if debt.message.number in world.oracle.held_up and debt.excuses - {ACKED, OVERFLOW}}
 
 
 class Twins:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from ending import LATECOMER  # noqa: E402
-from oracle import CONFIRMED, Group, Message, Topic  # noqa: E402
+from oracle import CONFIRMED, DELETED, Group, Message, Topic  # noqa: E402
 from steps.declaring import COPY_GROUP  # noqa: E402
 from twin import Delivery, Difference, Twins  # noqa: E402
 from world import Kafka, World  # noqa: E402
@@ -70,6 +70,14 @@ class Deliveries(unittest.TestCase):
         self.assertRaises(Difference, self.twins.compare_deliveries, left, set())
         self.assertTrue(self.lacks_at_the_end(COPY_GROUP, set()))
         self.twins.compare_deliveries(left, set())
+
+    def test_a_dead_letter_that_waits_is_compared_until_a_deletion_may_have_met_it(self) -> None:
+        self.original.oracle.held_up = {1}
+        self.assertTrue(self.differ({3}, {1, 3}))
+        for world in self.original, self.twin:
+            world.oracle.topics["orders"].groups["billing"].excuse(DELETED)
+        self.assertFalse(self.differ({3}, {1, 3}))
+        self.assertTrue(self.differ({1}, {1, 3}))
 
     def test_a_message_that_only_one_consumer_has_acknowledged_is_not_compared(self) -> None:
         self.original.oracle.topics["orders"].settle("billing", {1}, "ack", True)
