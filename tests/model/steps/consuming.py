@@ -110,6 +110,8 @@ def follow(world: World, topic: Topic, client: str = "native", count: int = 1) -
     if topic.is_exclusive:
         return False
     reading = Reading(topic.name, f"follower-{next(world.counter)}", count, "ack")
+    if (original := world.original) and original.is_faulty and all(group != reading.group for _, group, _ in original.reached):
+        return False  # the original may lack the group, which on the twin would hold all later messages
     topic.has_outsiders = True
     if client != "native":
         world.note_start_at_end(topic)

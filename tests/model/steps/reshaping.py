@@ -3,7 +3,7 @@ import time
 
 import settings
 from clients import kafka_admin
-from oracle import IDLE, Topic
+from oracle import IDLE, LASTING, Topic
 from steps import Choice, Hint, step
 from steps.consuming import consume
 from steps.publishing import publish
@@ -40,7 +40,7 @@ def compact(world: World, topic: Topic, wanted: bool = True, catches_up: bool = 
     if not settings.change_topic(world, topic, EAGER if wanted else {"compact": False}):
         return False
     world.note_dead_letters(topic)
-    topic.keep(topic.has_keep or (topic.is_compacted and not wanted), wanted)
+    topic.keep(topic.has_keep or (topic.is_compacted and not wanted and topic.retain_age > LASTING), wanted)
     if not wanted:
         return False
     publish(world, topic, count=3, key="a")
