@@ -140,6 +140,25 @@ void complete_groups(admin_api& client, restore_report& report) {
   }
 }
 
+/// A purge of all groups makes an item for a deleted group only when that returns.
+void name_later_purges(admin_api& client, restore_report& report) {
+  std::set<std::string> returned;
+  for (const auto& each : report.items)
+    if (each.item.kind == "group" && !each.refusal)
+      returned.insert(each.item.group);
+  if (returned.empty() || report.dry_run)
+    return;
+  std::map<std::string, std::uint64_t> purged;
+  for (const auto& each : client.list_trash(report.topic).items)
+    if (each.partition && each.cause == cause_name(discard_cause::purge) &&
+        returned.contains(each.group))
+      purged[each.group] += each.messages;
+  for (const auto& [group, count] : purged)
+    report.missing.push_back("A purge has taken " + counted(count, "message") + " of group " +
+                             group + ". To undo that too: `waybill trash restore " + report.topic +
+                             " --group " + group + "`.");
+}
+
 std::optional<shown_failure> refusal_of(const restore_outcome& outcome) {
   return show_failure(outcome.refusal);
 }
@@ -238,6 +257,8 @@ restore_report restore_from_trash(admin_api& client, const restore_request& requ
     throw client_error{*report.items.front().refusal};
   if (request.item.empty() && request.how.to.empty() && !untried)
     complete_groups(client, report);
+  if (request.how.to.empty() && !untried)
+    name_later_purges(client, report);
   return report;
 }
 

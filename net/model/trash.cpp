@@ -19,7 +19,8 @@ std::string_view explain_trash_cause(std::string_view cause) {
       {"length-limit", "They exceeded a length limit."},
       {"group-expired", "The group expired, because it had no consumer."},
       {"filter", "They did not match the group's filter."},
-      {"start-at-end", "A new Kafka group started behind them, and nobody had fetched them."},
+      {"start-at-end", "A new Kafka group first committed beyond them, and nobody had fetched them "
+                       "since the last restart or failover."},
       {"unfetched-commit", "A Kafka group committed beyond them, and nobody had fetched them."},
       {"unverified-commit",
        "A Kafka group committed them, and has probably processed them: a restore delivers them "

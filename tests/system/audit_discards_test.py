@@ -45,7 +45,7 @@ def run(cli: CommandLine) -> None:
     cli.call("publish", "prices", lines=range(5))
     cli.call("consume", "prices", "--group", "cache", "--broadcast", "--idle-exit", "100ms")
     must("a backlog that no group has is named", discards(cli)["unclaimed"] == [{"topic": "prices", "messages": 5}]
-         and "No group has received 5 messages" in cli.call("audit"), discards(cli))
+         and "No group is known to have received 5 messages" in cli.call("audit"), discards(cli))
     say("the audit names discarded messages, and how to restore them")
 
 

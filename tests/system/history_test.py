@@ -308,16 +308,19 @@ def a_purge_after_a_deletion_is_undone_for_both(node: Node) -> None:
 
 def so_it_is_if_the_group_returns_first(node: Node) -> None:
     for topic, is_created_again in ("reversed", False), ("rejoined", True):
-        create(node, topic, groups=["billing", "shipping"])
+        create(node, topic, groups=["billing", "shipping"], lines=["early"])
+        consumed(node, topic, "billing", 1)
+        node.waybill.call("topic", "purge", topic, "--group", "shipping", "--yes")  # this item brings the group back
         node.waybill.call("group", "delete", topic, "shipping", "--yes")
         node.waybill.call("publish", topic, lines=ORDERS)
         node.waybill.call("topic", "purge", topic, "--yes")
         if is_created_again:
             node.waybill.call("group", "set", topic, "shipping")
-        node.waybill.call("trash", "restore", topic, "--group", "shipping")
-        must("the purge still holds", ready(node, topic, "shipping") == 0)
+        status, told = node.waybill.try_call("trash", "restore", topic, "--group", "shipping")
+        must("the restore names the purge", status == 1 and f"A purge has taken {len(ORDERS)} messages" in told, told)
+        must("which still holds", ready(node, topic, "shipping") == 1)
         node.waybill.call("trash", "restore", topic)
-        must("until it is undone", [ready(node, topic, each) for each in ("billing", "shipping")] == [len(ORDERS)] * 2)
+        must("until it is undone", [ready(node, topic, each) for each in ("billing", "shipping")] == [100, 101])
 
 
 def a_partition_without_an_item_is_named(node: Node) -> None:

@@ -335,15 +335,15 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   const auto messages = item->messages.inside({reopenable_from(), next});
   const auto dead_letters = item->dead_letters.ranges();
   const auto passed_over = item->label.passed_over;
-  const bool is_removal = item->label.policy.has_value();
   auto absence = passed_over;
   if (find(r.group) == nullptr) {
-    absence = to_set({{item->label.log_end, next}});
+    if (const auto* const removed = trash.removal_of(r.group))
+      absence = to_set({{removed->log_end, next}});
     create_as_removed(r, listener);
   }
-  if (!is_in_place)
-    return;
   auto& g = *find(r.group);
+  if (!is_in_place)
+    return share_purges(*this, g, absence);
   // Replicas of release 0.3.0 set no position here, and know neither empty items nor history.
   if ((is_empty || history.from()) && g.policy().kind == group_kind::offsets &&
       !g.position().offset)
@@ -373,8 +373,7 @@ void groups_state::content::restore(const group_record& r, groups_listener* list
   trash.remove_dead_letters(is_it, dead_letters, removal_by(r.discard, trash_exit::restored));
   if (is_empty)
     trash.end_if_empty(id, removal_by(r.discard, trash_exit::restored));
-  if (is_removal)
-    share_purges(*this, g, absence);
+  share_purges(*this, g, absence);
 }
 
 void groups_state::content::release(const group_record& r) {

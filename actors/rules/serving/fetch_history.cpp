@@ -90,7 +90,7 @@ fetch_history::doubt fetch_history::check_commit(const std::string& group,
       doubted.add(each);
   // What lies before a proven jump was jumped over too. A first commit needs no proof, since the
   // group may have started at the end under an earlier leader.
-  const bool has_jumped = is_known || !position
+  const bool has_jumped = is_known || (!position && context_.has_version_0_4())
                               ? !doubted.empty()
                               : !without(doubted.ranges(), unknown_.inside(open)).empty();
   if (has_jumped || (was_ahead && !doubted.inside({floor, *position}).empty()))

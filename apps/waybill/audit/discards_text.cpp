@@ -54,8 +54,9 @@ std::string discards_advice(const admin::discard_summary& all) {
     text += paragraph("What is not restorable has left the trash: for good, or by a restore that "
                       "gave the messages new offsets or another topic.");
   for (const auto& each : all.unclaimed)
-    text += paragraph("No group has received " + counted(each.messages, "message") + " of topic " +
-                      each.topic + ", because all started behind them. A new group gets them:") +
+    text += paragraph("No group is known to have received " + counted(each.messages, "message") +
+                      " of topic " + each.topic +
+                      ", because all may have started behind them. A new group gets them:") +
             "  waybill group set " + each.topic + " GROUP\n";
   if (!all.incomplete_why.empty())
     text += paragraph("The trash could not be listed completely: " +
