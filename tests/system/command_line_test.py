@@ -315,6 +315,9 @@ def unset_variables(cli):
     for words in ("--yes", "--permanent="), ("--group=", "--yes"):
         status, told = cli.try_call("topic", "purge", "scripted", *words)
         must(f"{words} is wrong usage", status == 2 and "=: the value is missing" in told, told)
+    for words in ("trash", "restore", "scripted", "--item", ""), ("consume", "scripted", "--group", "g", "--exec", ""):
+        status, told = cli.try_call(*words)
+        must(f"{words} is wrong usage", status == 2 and "must not be empty" in told, told)
     must("nothing is purged", "one" in cli.call("browse", "scripted"))
 
 
