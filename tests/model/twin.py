@@ -10,7 +10,7 @@ from typing import Any
 
 import settings
 from ending import LATECOMER, drain_group
-from oracle import ACKED, COMPACTED, CONFIRMED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
+from oracle import COMPACTED, CONFIRMED, DELETED, EXPIRED, LASTING, OVERFLOW, RETENTION, UNUSED, VISITOR, Finding, Group, Topic
 from steps.consuming import MIRROR
 from steps.declaring import COPY_GROUP
 from world import World
@@ -50,7 +50,8 @@ def by_chance(world: World, is_disturbed: bool) -> set[int]:
         numbers |= {number for group in topic.groups.values() for number in group.dying if is_disturbed}
     # A dead letter that waits for room arrives at a retry, before or after its target is deleted or purged.
     return numbers | {debt.message.number for _, debt in world.oracle.debts()
-                      if debt.message.number in world.oracle.held_up and debt.excuses - {ACKED, OVERFLOW}}
+                      if debt.message.number in world.oracle.held_up
+                      and any(each.startswith((DELETED, "purge")) for each in debt.excuses)}
 
 
 class Twins:
@@ -111,9 +112,10 @@ class Twins:
         for world in self.original, self.twin:
             self.exempt |= by_chance(world, self.has_diverged)
         settled_by_one = {each[2] for each in self.original.reached ^ self.twin.reached if each[1].startswith(VISITOR)} | {
-            each[2] for each in self.original.reached - self.twin.reached if each[:2] in shared or each in ours}
+            each[2] for each in self.original.reached - self.twin.reached
+            if each in ours or each[:2] in shared and each[2] < self.original.last_undo}
         ours, theirs = ({each for each in found if each[:2] in shared} for found in (ours, theirs))
-        ours -= {each for each in ours if each[1] == COPY_GROUP and not self.is_compared(f"{MIRROR}-{each[0]}")}
+        ours -= {each for each in ours if each[1] == COPY_GROUP and self.original.last_undo}
         theirs -= {each for each in theirs if each[1] == LATECOMER and each[2] in settled_by_one}
         if found := self.unlike(ours - self.twin.reached, theirs - self.original.reached):
             raise Difference("unlike", "only one of the twins has delivered these", found)
