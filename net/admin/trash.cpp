@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <format>
 #include <map>
 #include <set>
 
@@ -154,9 +155,9 @@ void name_later_purges(admin_api& client, restore_report& report) {
         returned.contains(each.group))
       purged[each.group] += each.messages;
   for (const auto& [group, count] : purged)
-    report.missing.push_back("A purge has taken " + counted(count, "message") + " of group " +
-                             group + ". To undo that too: `waybill trash restore " + report.topic +
-                             " --group " + group + "`.");
+    report.missing.push_back(std::format("A purge has taken {0} of group {1}. To undo that too: "
+                                         "`waybill trash restore {2} --group {1}`.",
+                                         counted(count, "message"), group, report.topic));
 }
 
 std::optional<shown_failure> refusal_of(const restore_outcome& outcome) {
