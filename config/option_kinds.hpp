@@ -79,8 +79,8 @@ template <class Place>
 option optional_listen(std::string_view key, std::string_view says, Place place) {
   option made{key,
               {},
-              "HOST:PORT, such as 127.0.0.1:7413 or [::1]:7413, where port 0 picks a free port; or "
-              "an empty string",
+              "HOST:PORT, with a host such as 127.0.0.1 or [::1], where port 0 picks a free port; "
+              "or an empty string",
               says,
               {},
               {},

@@ -1,4 +1,4 @@
-# The console's pages, built with npm in the build directory. docs/console.md tells the option.
+# The console's pages, built with npm in the build directory. README.md describes the option.
 
 if(NOT CMAKE_SCRIPT_MODE_FILE)
   set(by_default AUTO)

@@ -9,7 +9,6 @@
 #include "apps/waybill/common/text.hpp"
 
 #include <algorithm>
-#include <array>
 #include <span>
 
 namespace waybill::cli {
@@ -131,21 +130,14 @@ bool json_in(int argc, char** argv) {
                      [](const char* a) { return std::string_view{a} == "--json"; });
 }
 
-/// An unset variable of a shell gives `--name=` or an empty word. For the first, the parser would
-/// turn a flag on, and give any other option the next word.
+/// An unset variable of a shell gives `--name=`. The parser would turn a flag on, and give any
+/// other option the next word.
 void refuse_missing_values(std::span<char* const> words) {
-  // Without these a command takes more, or promises less.
-  constexpr std::array<std::string_view, 6> never_empty{"--exec", "--group",    "-g",
-                                                        "--item", "--producer", "--receipts"};
-  std::string_view previous;
   for (const std::string_view word : words) {
     if (word == "--")
       return;
     if (word.starts_with("--") && word.find('=') == word.size() - 1)
       throw option_error{printable(word, 80), "the value is missing"};
-    if (word.empty() && std::ranges::contains(never_empty, previous))
-      throw option_error{std::string{previous}, "must not be empty"};
-    previous = word;
   }
 }
 

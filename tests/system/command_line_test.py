@@ -315,9 +315,12 @@ def unset_variables(cli):
     for words in ("--yes", "--permanent="), ("--group=", "--yes"):
         status, told = cli.try_call("topic", "purge", "scripted", *words)
         must(f"{words} is wrong usage", status == 2 and "=: the value is missing" in told, told)
-    for words in ("trash", "restore", "scripted", "--item", ""), ("consume", "scripted", "--group", "g", "--exec", ""):
-        status, told = cli.try_call(*words)
-        must(f"{words} is wrong usage", status == 2 and "must not be empty" in told, told)
+    for line in ("trash restore scripted --item", "trash restore scripted --group", "topic purge scripted --yes --group",
+                 "consume scripted --group g --exec", "consume scripted --group", "publish scripted --producer",
+                 "publish scripted --receipts", "import scripted --producer", "backup verify . --receipts",
+                 "transaction list scripted --group", "copy scripted other --group"):
+        status, told = cli.try_call(*line.split(), "")
+        must(f"`{line} ''` is wrong usage", status == 2 and f"{line.split()[-1]}: " in told, told)
     must("nothing is purged", "one" in cli.call("browse", "scripted"))
 
 

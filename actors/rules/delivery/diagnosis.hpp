@@ -1,5 +1,5 @@
 // Explains why a group does not settle the messages of one partition. A finding names the stuck
-// messages, the time, the consumers, and a remedy. Pure. Source: docs/cli.md.
+// messages, the time, the consumers, and a remedy. Pure. Source: docs/consuming.md.
 #pragma once
 
 #include "actors/rules/delivery/delivery_types.hpp"

@@ -223,7 +223,7 @@ std::vector<next_step> next_steps(const fs::path& directory, const std::vector<m
   return {
       install,
       {"Create a topic, and a user for a program",
-       {on_node + "topic create orders --keep 1d",
+       {on_node + "topic create orders",
         "(umask 077; ssh root@" + host +
             R"( "waybill user add shop --publish orders --consume 'orders/*' --token" > shop.token))"}},
       client_lines(directory, host)};
@@ -297,7 +297,7 @@ void add_init_command(command_spec& group, context& c) {
       ->add_option("DIRECTORY", options->directory,
                    "A new directory, or that of the cluster to add nodes to")
       ->required()
-      ->check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });
+      ->not_empty();
   command
       ->add_option("MACHINE", options->machines,
                    "NAME=HOST: the node's name, and the host name or address that nodes and "

@@ -42,6 +42,10 @@ option_spec* option_spec::check(const described_check& described) {
   return this;
 }
 
+option_spec* option_spec::not_empty() {
+  return check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });
+}
+
 option_spec* option_spec::type_name(const std::string& name) {
   option_->type_name(name);
   return this;

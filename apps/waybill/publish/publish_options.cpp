@@ -92,9 +92,7 @@ void add_outbox_options(command_spec& command, publish_settings& s) {
   auto* box =
       command.add_option("--outbox", s.outbox, "Write the lines to this outbox first; see below")
           ->type_name("DB")
-          ->check([](const std::string& text) {
-            return std::string{text.empty() ? "must not be empty" : ""};
-          });
+          ->not_empty();
   for (const auto* other : {"--producer", "--compress", "--receipts", "--ledger", "--attempts",
                             "--retry-interval", "--attempt-timeout", "--delivery-timeout"})
     box->excludes(other);
@@ -139,6 +137,7 @@ void add_publish_command(command_spec& app, context& c) {
   auto* producer = command
                        ->add_option("--producer", s->producer,
                                     "Producer name, which makes publishing resumable; see below")
+                       ->not_empty()
                        ->excludes(add_compress(*command, s->compress_level));
   command->add_flag("--growing", s->growing, "Leave an incomplete last line for the next run")
       ->needs(producer)
@@ -153,7 +152,8 @@ void add_publish_command(command_spec& app, context& c) {
       *command, "--delivery-timeout", s->delivery_timeout,
       "Timeout of all attempts, including connecting (30s, or as long as the attempts take)");
   command->add_option("--receipts", s->receipts, "Write each line's receipt to this file")
-      ->type_name("FILE");
+      ->type_name("FILE")
+      ->not_empty();
   command
       ->add_option("--unconfirmed", s->unconfirmed,
                    "Write unconfirmed lines to this file, unchanged")

@@ -140,17 +140,14 @@ void add_transaction_check_command(command_spec& transaction, context& c) {
   auto s = std::make_shared<check_settings>();
   auto* command = transaction.add_subcommand(
       "check", "Decide undecided messages by asking a command for their outcome");
-  const value_check not_empty = [](const std::string& text) {
-    return std::string{text.empty() ? "must not be empty" : ""};
-  };
   command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
   command->add_option("-g,--group", s->group, "The producer group, as given to --prepare")
       ->type_name("GROUP")
-      ->check(not_empty)
+      ->not_empty()
       ->required();
   command->add_option("--exec", s->exec, "The shell command that answers")
       ->type_name("CMD")
-      ->check(not_empty)
+      ->not_empty()
       ->required();
   add_duration(*command, "--older", s->older, "Only those prepared at least this long ago (10s)");
   auto* interval = add_argument(
