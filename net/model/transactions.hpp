@@ -1,4 +1,4 @@
-// Transactional messages, as calls take and return them. Source: docs/transactions.md.
+// Transactional messages, as calls take and return them. Source: docs/half-messages.md.
 #pragma once
 
 #include "storage/model/error.hpp"

@@ -1,4 +1,5 @@
-// Transactional messages in entries and checkpoints, as plain values. Source: docs/transactions.md.
+// Transactional messages in entries and checkpoints, as plain values. Source:
+// docs/half-messages.md.
 #pragma once
 
 #include "storage/model/tally.hpp"

@@ -14,8 +14,8 @@ from support.checks import must, say  # noqa: E402
 from support.programs import a_node, parse_bin  # noqa: E402
 from support.transcript import matches, steps  # noqa: E402
 
-PAGES = ("publishing.md", "consuming.md", "dead-letters.md", "filters.md", "transactions.md", "atomic.md", "cli.md", "trash.md",
-         "retention.md", "compaction.md", "partitions.md", "copying.md", "audit.md")
+PAGES = ("publishing.md", "consuming.md", "dead-letters.md", "filters.md", "half-messages.md", "atomic-transactions.md",
+         "cli.md", "trash.md", "retention.md", "compaction.md", "partitions.md", "copying.md", "audit.md")
 
 
 def main() -> None:

@@ -224,7 +224,7 @@ constexpr std::array kinds{
                "A commit was refused because its message was rolled back. The alarm clears after "
                "an hour, or with a change of leader.",
                "Find the transaction with `waybill trace`, and publish its message again if the "
-               "database has committed. Make the checker race-free (docs/transactions.md)."},
+               "database has committed. Make the checker race-free (docs/half-messages.md)."},
     alarm_kind{"transaction-in-doubt",
                "A forced leader or a takeover may have lost the decision about a transaction.",
                "Find it with `waybill transaction list`. Commit it if `waybill trace` shows a part "
