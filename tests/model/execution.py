@@ -15,7 +15,7 @@ import features
 import settings
 from clients import http_api
 from ending import end_clients, finish
-from oracle import CONFIRMED, EXPIRED, LASTING, RETENTION, UNUSED, Finding
+from oracle import CONFIRMED, EXPIRED, LASTING, QUEUE, RETENTION, UNUSED, Finding, Topic
 from planner import Plan
 from steps import KINDS, Step
 from steps.backing_up import remember
@@ -30,6 +30,7 @@ from world import FLAGS, Kafka, RabbitMQ, World
 LOOPBACK, TWIN_LOOPBACK = Loopback(), Loopback()
 NUMBERS_PER_STEP = 100  # so a message has the same number on every broker
 COMPARISONS = 3  # timers fire at different moments in two brokers, so a difference counts only if it comes every time
+DEAD_LETTER_TRANSFER = 0.4  # seconds
 
 
 @dataclasses.dataclass
@@ -50,6 +51,12 @@ def keeps_mistakes(world: World, step: Step) -> bool:
                                         or step.arguments.get("own_group"))
 
 
+def races_with_dead_letters(world: World, topic: Topic) -> bool:
+    """What a limit drops depends on whether dead letters arrive before or after a step."""
+    return (bool(topic.kind) and any(key.startswith("max-length") for key in world.oracle.settings(topic))
+            and bool(topic.groups[QUEUE].debts.keys() - {each.number for each in topic.messages}))
+
+
 def take(world: World, number: int, step: Step) -> None:
     kind, arguments = KINDS[step.name], dict(step.arguments)
     world.counter = itertools.count(number * NUMBERS_PER_STEP)
@@ -66,6 +73,9 @@ def take(world: World, number: int, step: Step) -> None:
             return
         arguments["topic"] = world.oracle.topics[name]
     world.apply_settings()
+    if "topic" in arguments and not set(kind.features) & set(features.FAULTS) and races_with_dead_letters(
+            world, arguments["topic"]):
+        time.sleep(DEAD_LETTER_TRANSFER)
     earlier = set(world.oracle.topics)  # a restore ends exclusive queues
     if (unused := kind.action(world, **arguments)) is not False and not kind.assists:
         used = {*kind.features[:1], *(feature for parameter, value in step.arguments.items() if parameter in kind.choices

@@ -114,6 +114,8 @@ class Topic:
     history: Group = dataclasses.field(default_factory=Group)  # what stays once it is settled; no group is owed it unasked
     purged_for_all: set[int] = dataclasses.field(default_factory=set)  # perhaps
     ever_dead: set[int] = dataclasses.field(default_factory=set)
+    reopened: set[int] = dataclasses.field(default_factory=set)  # by the seek back that has undone a skip
+    purged_when_reopened: set[int] = dataclasses.field(default_factory=set)  # the twin has settled these, and keeps them
     has_outsiders: bool = False  # groups that are owed nothing, since they started at the end
     visitors: set[str] = dataclasses.field(default_factory=set)  # in `groups` only once they have committed
     was_fetched: bool = False  # by a client of Kafka's, which also takes records that it never shows
@@ -197,6 +199,7 @@ class Topic:
         for name in self.groups:
             self.purge(name)
         self.purged_for_all = {each.number for each in self.messages}
+        self.purged_when_reopened |= self.reopened
         self.unread.debts, self.kept.debts, self.history.debts = {}, {}, {}
 
     def purged(self, name: str) -> bool:

@@ -40,17 +40,14 @@ def fates(world: World) -> set[tuple[Any, ...]]:
 
 def by_chance(world: World, is_disturbed: bool) -> set[int]:
     """The messages whose fate depends on the moment of a timer, or on how full a queue was."""
+    timers = {EXPIRED, RETENTION, UNUSED, COMPACTED, *[OVERFLOW] * is_disturbed}
     numbers = set()
     for topic in world.oracle.topics.values():
-        # Dead letters arrive before or after the next publish, and the order decides what a limit drops.
-        own = {each.number for each in topic.messages}
-        is_unordered = is_disturbed or bool(topic.kind) and any(group.debts.keys() - own for group in topic.groups.values())
-        timers = {EXPIRED, RETENTION, UNUSED, COMPACTED, *[OVERFLOW] * is_unordered}
         numbers |= topic.superseded() | topic.ever_dead | {
             each.number for each in topic.messages if each.state != CONFIRMED or each.expires_at < each.sent_at + LASTING}
         numbers |= {number for group in [*topic.everybody(), topic.history] for number, debt in group.debts.items()
                     if debt.excuses & timers}
-        numbers |= {number for group in topic.groups.values() for number in group.dying if is_unordered}
+        numbers |= {number for group in topic.groups.values() for number in group.dying if is_disturbed}
     # A dead letter that waits for room arrives at a retry, before or after its target is deleted or purged.
     return numbers | {debt.message.number for _, debt in world.oracle.debts()
                       if debt.message.number in world.oracle.held_up
@@ -63,16 +60,12 @@ class Twins:
         twin.original = original
         self.exempt: set[int] = set()
         self.has_diverged = False
-        self.purged: set[int] = set()
 
     def note_step(self) -> None:
         diverged = {number for number, *_ in fates(self.original) ^ fates(self.twin)}
         self.has_diverged |= bool(diverged) or self.original.last_undo > 0
-        self.exempt |= diverged | self.timed()
-        # An undo may have reopened messages that the twin has settled, and a purge takes only waiting ones.
-        purged = {number for topic in self.original.oracle.topics.values() for number in topic.purged_for_all}
-        self.exempt |= {number for number in purged - self.purged if number < self.original.last_undo}
-        self.purged = purged
+        self.exempt |= diverged | self.timed() | {
+            number for topic in self.original.oracle.topics.values() for number in topic.purged_when_reopened}
 
     def timed(self) -> set[int]:
         is_disturbed = self.has_diverged or self.original.was_disturbed

@@ -6,7 +6,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 from ending import LATECOMER  # noqa: E402
-from oracle import CONFIRMED, DELETED, OVERFLOW, Debt, Group, Message, Topic  # noqa: E402
+from oracle import CONFIRMED, DELETED, OVERFLOW, Group, Message, Topic  # noqa: E402
 from steps.declaring import COPY_GROUP  # noqa: E402
 from twin import Delivery, Difference, Twins  # noqa: E402
 from world import Kafka, World  # noqa: E402
@@ -79,29 +79,23 @@ class Deliveries(unittest.TestCase):
         self.assertFalse(self.differ({3}, {1, 3}))
         self.assertTrue(self.differ({1}, {1, 3}))
 
-    def test_a_purge_may_take_more_only_of_what_an_earlier_undo_has_reopened(self) -> None:
-        self.original.oracle.topics["orders"].purged_for_all = {1}
-        self.twins.note_step()
+    def test_a_purge_may_take_more_only_of_what_a_seek_back_has_reopened(self) -> None:
+        def purge() -> None:
+            for world in self.original, self.twin:
+                world.oracle.topics["orders"].purge_all()
+
         self.original.last_undo = 4
+        purge()
+        self.original.oracle.topics["orders"].reopened = {1}
         self.assertTrue(self.differ({3}, {1, 3}))
-        self.original.oracle.topics["orders"].purged_for_all = {1, 3}
-        self.assertFalse(self.differ({1}, {1, 3}))
-
-    def overflow(self) -> None:
-        for world in self.original, self.twin:
-            world.oracle.topics["orders"].kind = "classic"
-            world.oracle.topics["orders"].groups["billing"].excuse(OVERFLOW, {1})
-        self.assertTrue(self.differ({3}, {1, 3}))
-
-    def test_what_a_limit_drops_is_compared_until_dead_letters_arrive(self) -> None:
-        self.overflow()
-        for world in self.original, self.twin:
-            world.oracle.topics["orders"].groups["billing"].debts[5] = Debt(Message(5, 0, state=CONFIRMED))
+        purge()
         self.assertFalse(self.differ({3}, {1, 3}))
         self.assertTrue(self.differ({1}, {1, 3}))
 
     def test_what_a_limit_drops_is_compared_until_a_fault(self) -> None:
-        self.overflow()
+        for world in self.original, self.twin:
+            world.oracle.topics["orders"].groups["billing"].excuse(OVERFLOW, {1})
+        self.assertTrue(self.differ({3}, {1, 3}))
         self.original.was_disturbed = True
         self.assertFalse(self.differ({3}, {1, 3}))
         self.assertTrue(self.differ({1}, {1, 3}))

@@ -118,8 +118,15 @@ def skip_by_mistake(world: World, topic: Topic, group: str = "billing", seeks_ba
     def seek(to: str) -> bool:
         return world.command("group", "seek", topic.name, group, to, "--yes")
 
-    return choose(world, topic, group) and not world.mistakes and seek("latest") and undo_later(
-        world, topic, lambda: seek("earliest") if seeks_back and len(world.mistakes) == 0 else restore(world, topic.name, group))
+    def bring_back() -> None:
+        if seeks_back and not world.mistakes:
+            seek("earliest")
+            now = world.oracle.topics[topic.name]  # a restore from a backup replaces the oracle
+            now.reopened |= {each.number for each in now.messages}
+        else:
+            restore(world, topic.name, group)
+
+    return choose(world, topic, group) and not world.mistakes and seek("latest") and undo_later(world, topic, bring_back)
 
 
 @step("mistakes", weight=5, after="publish", keeps_mistakes=True, group=GROUP, expires=Choice(False, True))
