@@ -169,8 +169,6 @@ option_spec* add_argument(command_spec& app, argument row) {
                      ? app.add_repeated(row.option, take, row.description)
                      : app.add_option_function(row.option, take, row.description);
   option->type_name(placeholder_of(row))->default_str(row.default_value);
-  if (row.refuses_empty && std::holds_alternative<std::string*>(row.target))
-    option->not_empty(); // it could not be told from an omitted one
   if (!row.choices.empty())
     option->check(one_of(row.choices));
   if (row.type == value_type::count || row.type == value_type::real)

@@ -99,10 +99,10 @@ def empty_filters(s: Served) -> None:
     bury(s.api, BILLING, ["declined"])
     before = dead_in(s.api, BILLING)
     purge = ("dlq", "purge", "orders", "--group", "billing", "--why", "nack", "--yes")
-    status, said = s.waybill.try_call(*purge, "--reason", "")
-    must("an empty reason is refused beside another filter", status == 2 and "--reason is empty" in said, said)
-    s.waybill.call(*purge, "--key", "")
-    same("an empty key selects only dead letters without a key", dead_in(s.api, BILLING), before)
+    for option in "--reason", "--key":
+        status, said = s.waybill.try_call(*purge, option, "")
+        must(f"an empty {option} is refused beside another filter", status == 2 and f"{option}: must not be empty" in said, said)
+    same("nothing is purged", dead_in(s.api, BILLING), before)
 
 
 def empty_limits(s: Served) -> None:

@@ -154,7 +154,8 @@ def wrong_choices(s: Served) -> None:
     for words in (("redrive",), ("purge", "--yes")):
         same("an empty --reason is wrong usage",
              s.waybill.try_call("dlq", *words, "orders", "-g", "billing", "--reason", "")[0], 2)
-    s.waybill.call("dlq", "purge", "orders", "-g", "billing", "--shape", "", "--yes")
+    same("and so is an empty --shape",
+         s.waybill.try_call("dlq", "purge", "orders", "-g", "billing", "--shape", "", "--yes")[0], 2)
     same("nothing has moved, and no job was begun", (dead_in(s.api, BILLING), s.api.items("/v1/jobs")), (8, []))
 
 

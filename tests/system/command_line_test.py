@@ -315,12 +315,16 @@ def unset_variables(cli):
     for words in ("--yes", "--permanent="), ("--group=", "--yes"):
         status, told = cli.try_call("topic", "purge", "scripted", *words)
         must(f"{words} is wrong usage", status == 2 and "=: the value is missing" in told, told)
-    for line in ("trash restore scripted --item", "trash restore scripted --group", "topic purge scripted --yes --group",
-                 "consume scripted --group g --exec", "consume scripted --group", "publish scripted --producer",
-                 "publish scripted --receipts", "import scripted --producer", "backup verify . --receipts",
-                 "transaction list scripted --group", "copy scripted other --group"):
-        status, told = cli.try_call(*line.split(), "")
-        must(f"`{line} ''` is wrong usage", status == 2 and f"{line.split()[-1]}: " in told, told)
+    consume = "consume scripted --group g --idle-exit 100ms"
+    for line in ("trash restore scripted --item", "topic purge scripted --yes --group", "dlq purge scripted -g g --yes --key",
+                 *(f"{consume} --{name}" for name in ("exec", "max", "filter", "from", "ids")), "publish scripted --producer",
+                 "publish scripted --receipts", "copy scripted other --to-server", "user add anyone --token --from",
+                 "amqp queues --vhost", "topic list --server"):
+        for value in "", " ":
+            status, told = cli.try_call(*line.split(), value)
+            must(f"`{line} '{value}'` is wrong usage", status == 2 and f"{line.split()[-1]}: must not be empty" in told, told)
+    cli.call("publish", "scripted", "--key", "", "--body", "")
+    must("a key and a body may be empty", len(cli.objects("browse", "scripted", "--key", "")) == 2)
     must("nothing is purged", "one" in cli.call("browse", "scripted"))
 
 

@@ -127,10 +127,12 @@ void add_amqp_commands(command_spec& app, context& c) {
   auto& bind =
       *all.add_subcommand("bind", "Route an exchange's messages to a queue, exchange or topic");
   add_arguments(bind, binding_arguments(run_with_options(bind, c, run_bind)));
+  bind.get_option("--routing-key")->may_be_empty();
   bind.footer("Example: waybill amqp bind events mail --routing-key 'user.*'");
 
   auto& unbind = *all.add_subcommand("unbind", "Delete a binding");
   add_arguments(unbind, binding_arguments(run_with_options(unbind, c, run_unbind)));
+  unbind.get_option("--routing-key")->may_be_empty();
   unbind.footer("Give the key and the arguments that `waybill amqp bindings` shows.\n"
                 "Example: waybill amqp unbind events mail --routing-key 'user.*'");
 

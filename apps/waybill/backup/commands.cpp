@@ -57,8 +57,7 @@ void add_backup_run(command_spec& all, context& c) {
   auto* follow = command->add_flag("-f,--follow", options->follow, "Keep running until stopped");
   add_duration(*command, "--every", options->every, "Write a file this often (10s)")->needs(follow);
   command->add_option("--after-each", options->after_each, "Shell command to run for each new file")
-      ->type_name("COMMAND")
-      ->not_empty();
+      ->type_name("COMMAND");
   add_duration(*command, "--after-each-timeout", options->after_each_timeout,
                "Kill that command after this long (1h)");
   add_duration(*command, "--base-every", options->base_every,
@@ -93,8 +92,7 @@ void add_backup_verify(command_spec& all, context& c) {
   command
       ->add_option("--receipts", options->receipts,
                    "File with one receipt per line; - for standard input")
-      ->type_name("FILE")
-      ->not_empty();
+      ->type_name("FILE");
   command->add_flag("--quiet", options->quiet, "Of the receipts, print only those that fail");
   command->footer(backup_verify_explanation);
   command->callback(

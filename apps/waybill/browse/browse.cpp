@@ -278,7 +278,7 @@ void add_browse_command(command_spec& app, context& c) {
       ->type_name("POSITION")
       ->excludes(last);
   command->add_option("-p,--partition", s->partition, "Only this partition")->type_name("P");
-  command->add_option("-k,--key", s->key, "Only messages with this key");
+  command->add_option("-k,--key", s->key, "Only messages with this key")->may_be_empty();
   add_arguments(*command, admin::filter_arguments(s->filter));
   command->add_option("-n,--max,--most", s->max, "Stop after N messages")
       ->type_name("N")

@@ -297,7 +297,7 @@ void add_init_command(command_spec& group, context& c) {
       ->add_option("DIRECTORY", options->directory,
                    "A new directory, or that of the cluster to add nodes to")
       ->required()
-      ->not_empty();
+      ->check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });
   command
       ->add_option("MACHINE", options->machines,
                    "NAME=HOST: the node's name, and the host name or address that nodes and "

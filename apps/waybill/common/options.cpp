@@ -15,6 +15,16 @@ CLI::Option& one_value_each_time(CLI::Option& option) {
   return option.get_positional() ? option : *option.allow_extra_args(false);
 }
 
+constexpr auto emptiness_check = "emptiness";
+
+/// Without its value, an option would make a command take more, or promise less.
+CLI::Option& refusing_empty(CLI::Option& option) {
+  const auto objection = [](const std::string& text) {
+    return text.find_first_not_of(" \t\r\n") == std::string::npos ? "must not be empty" : "";
+  };
+  return option.get_positional() ? option : *option.check(objection, "", emptiness_check);
+}
+
 } // namespace
 
 described_check one_of(const std::vector<std::string>& words) {
@@ -42,8 +52,9 @@ option_spec* option_spec::check(const described_check& described) {
   return this;
 }
 
-option_spec* option_spec::not_empty() {
-  return check([](const std::string& text) { return text.empty() ? "must not be empty" : ""; });
+option_spec* option_spec::may_be_empty() {
+  option_->get_validator(emptiness_check)->active(false);
+  return this;
 }
 
 option_spec* option_spec::type_name(const std::string& name) {
@@ -117,15 +128,16 @@ command_spec* command_spec::callback(std::function<void()> function) {
 
 option_spec* command_spec::add_target(const std::string& names, target value,
                                       const std::string& description) {
-  auto& option = *std::visit(
-      [&](auto* member) { return app_->add_option(names, *member, description); }, value);
+  auto& option = refusing_empty(*std::visit(
+      [&](auto* member) { return app_->add_option(names, *member, description); }, value));
   const bool is_list = std::holds_alternative<std::vector<std::string>*>(value);
   return &options_.emplace_back(is_list ? one_value_each_time(option) : option);
 }
 
 option_spec* command_spec::add_option_function(const std::string& names, const value_function& take,
                                                const std::string& description) {
-  return &options_.emplace_back(*app_->add_option_function<std::string>(names, take, description));
+  return &options_.emplace_back(
+      refusing_empty(*app_->add_option_function<std::string>(names, take, description)));
 }
 
 option_spec* command_spec::add_repeated(const std::string& names, const value_function& take,
@@ -134,8 +146,8 @@ option_spec* command_spec::add_repeated(const std::string& names, const value_fu
     for (const auto& each : values)
       take(each);
   };
-  return &options_.emplace_back(one_value_each_time(
-      *app_->add_option_function<std::vector<std::string>>(names, take_all, description)));
+  return &options_.emplace_back(one_value_each_time(refusing_empty(
+      *app_->add_option_function<std::vector<std::string>>(names, take_all, description))));
 }
 
 option_spec* command_spec::add_flag(const std::string& names, bool& value,

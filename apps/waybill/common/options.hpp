@@ -42,9 +42,8 @@ public:
   option_spec* optional();
   option_spec* check(const value_check& function);
   option_spec* check(const described_check& described);
-  /// For an option without which a command takes more or promises less: an unset variable of a
-  /// shell gives an empty word.
-  option_spec* not_empty();
+  /// Other named options refuse an empty or blank value, which unset variables of a shell give.
+  option_spec* may_be_empty();
   /// The value's placeholder in the help.
   option_spec* type_name(const std::string& name);
   option_spec* envname(const std::string& variable);

@@ -117,17 +117,14 @@ constexpr int exit_status_max = 255, failed_http_min = 300, failed_http_max = 59
 void add_work_options(command_spec& command, consume_settings& s, option_spec* look) {
   auto* exec = command.add_option("--exec", s.exec, "Run this shell command for each message")
                    ->type_name("CMD")
-                   ->not_empty()
                    ->excludes(look);
   auto* worker = command
                      .add_option("--worker", s.worker,
                                  "Pass each message to this long-running program as a JSON line")
                      ->type_name("PROGRAM")
-                     ->not_empty()
                      ->excludes({look, exec});
   auto* post = command.add_option("--post", s.post, "POST each message to this URL")
                    ->type_name("URL")
-                   ->not_empty()
                    ->excludes({look, exec, worker});
   command
       .add_option("--post-headers", s.post_headers,
@@ -137,8 +134,7 @@ void add_work_options(command_spec& command, consume_settings& s, option_spec* l
   auto* inbox = command
                     .add_option("--inbox", s.inbox,
                                 "Database that records processed messages, for deduplication")
-                    ->type_name("DB")
-                    ->not_empty();
+                    ->type_name("DB");
   add_database_options(command, s.db_options, inbox);
   auto* sql = command
                   .add_option("--sql", s.sql,
@@ -194,7 +190,6 @@ void add_consume_command(command_spec& app, context& c) {
   command
       ->add_option("-g,--group", s->named_group, "The consumer group; created if it does not exist")
       ->type_name("GROUP")
-      ->not_empty()
       ->required();
   add_argument(*command, from_argument(s->from));
   add_joining_options(*command, *s);

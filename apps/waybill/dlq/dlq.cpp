@@ -187,16 +187,8 @@ status show(context& c, const settings& s) {
   return missing == 0 ? status::done : status::failed;
 }
 
-/// An empty text is in every reason, and is most likely a variable that was not set.
-void check_moving(const settings& s) {
-  check_choice(s);
-  if (s.choice.reason == "")
-    throw usage_error{
-        "--reason is empty, which would select every dead letter: use --all for that."};
-}
-
 status redrive(context& c, const settings& s) {
-  check_moving(s);
+  check_choice(s);
   if (s.give_up && (s.to || s.again))
     throw usage_error{"--give-up sends nothing: omit --to and --again."};
   client depot = c.connect();
@@ -209,7 +201,7 @@ status redrive(context& c, const settings& s) {
 }
 
 status purge(context& c, const settings& s) {
-  check_moving(s);
+  check_choice(s);
   client depot = c.connect();
   tell_since(c, s.choice);
   must_exist(depot, s);

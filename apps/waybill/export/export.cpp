@@ -274,7 +274,7 @@ void add_export_command(command_spec& app, context& c) {
   add_topic_argument(*command, c, s->topic, "The topic to export")->required();
   command->add_option("FILE", s->file, "The output file; - or omitted for standard output");
   command->add_option("-p,--partition", s->partition, "Only this partition")->type_name("P");
-  command->add_option("-k,--key", s->key, "Only messages with this key");
+  command->add_option("-k,--key", s->key, "Only messages with this key")->may_be_empty();
   command->footer(export_explanation);
   command->callback([s, &c] { c.run = [s, &c] { return export_run{c, *s}.run(); }; });
 }

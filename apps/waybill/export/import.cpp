@@ -285,8 +285,7 @@ void add_import_command(command_spec& app, context& c) {
   command
       ->add_option("--producer", s->producer,
                    "Producer name, which makes the import resumable; see below")
-      ->type_name("NAME")
-      ->not_empty();
+      ->type_name("NAME");
   command->add_flag("--as-new", s->as_new, "Omit the original publish time and all other times");
   command
       ->add_option("--unconfirmed", s->unconfirmed,

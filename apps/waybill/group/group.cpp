@@ -342,6 +342,7 @@ void add_set_command(command_spec& group, context& c, const std::shared_ptr<grou
   change->add_flag("--unordered,--no-ordered", s->unordered, "Turn ordered delivery off")
       ->excludes("--ordered");
   add_negated_flags(*change, s);
+  change->get_option("--filter")->may_be_empty(); // `change_of` refuses it with a hint
   change->add_flag("--no-filter", s->no_filter, "Remove the filter")
       ->excludes("--tag")
       ->excludes("--filter");

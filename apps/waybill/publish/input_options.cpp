@@ -62,7 +62,8 @@ void add_input_options(command_spec& command, input_choice& to, option_spec* key
   add_parsed(command, "--separator", to.separator, parse_separator,
              "Field separator (a tab; with --csv, detected from the first line)",
              "one character (of one byte), or `tab`")
-      ->type_name("C");
+      ->type_name("C")
+      ->may_be_empty(); // a blank is a separator
   command
       .add_flag_callback("--raw", as(input_form::as_it_is),
                          "Send lines byte for byte, without any conversion")

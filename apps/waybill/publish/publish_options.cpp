@@ -91,8 +91,7 @@ line was read.)";
 void add_outbox_options(command_spec& command, publish_settings& s) {
   auto* box =
       command.add_option("--outbox", s.outbox, "Write the lines to this outbox first; see below")
-          ->type_name("DB")
-          ->not_empty();
+          ->type_name("DB");
   for (const auto* other : {"--producer", "--compress", "--receipts", "--ledger", "--attempts",
                             "--retry-interval", "--attempt-timeout", "--delivery-timeout"})
     box->excludes(other);
@@ -114,13 +113,15 @@ void add_publish_command(command_spec& app, context& c) {
       command->add_option("FILE", s->file, "The input file; - or omitted for standard input");
   auto* body =
       command->add_option("--body", s->body, "Publish one message with this body instead of a FILE")
+          ->may_be_empty()
           ->type_name("TEXT")
           ->excludes(file);
   add_ledger(*command, c);
   auto* whole = command->add_flag("--whole", s->whole, "Publish the whole input as one message")
                     ->excludes(body);
   auto* key =
-      command->add_option("-k,--key", s->key, "Key for every message; it selects the partition");
+      command->add_option("-k,--key", s->key, "Key for every message; it selects the partition")
+          ->may_be_empty();
   add_input_options(*command, s->input, key, whole);
   body->excludes("--csv"); // the body would be a record, and the key a column
   command->add_option("--header", s->headers, "Add this header to every message")
@@ -137,7 +138,6 @@ void add_publish_command(command_spec& app, context& c) {
   auto* producer = command
                        ->add_option("--producer", s->producer,
                                     "Producer name, which makes publishing resumable; see below")
-                       ->not_empty()
                        ->excludes(add_compress(*command, s->compress_level));
   command->add_flag("--growing", s->growing, "Leave an incomplete last line for the next run")
       ->needs(producer)
@@ -152,8 +152,7 @@ void add_publish_command(command_spec& app, context& c) {
       *command, "--delivery-timeout", s->delivery_timeout,
       "Timeout of all attempts, including connecting (30s, or as long as the attempts take)");
   command->add_option("--receipts", s->receipts, "Write each line's receipt to this file")
-      ->type_name("FILE")
-      ->not_empty();
+      ->type_name("FILE");
   command
       ->add_option("--unconfirmed", s->unconfirmed,
                    "Write unconfirmed lines to this file, unchanged")

@@ -143,11 +143,9 @@ void add_transaction_check_command(command_spec& transaction, context& c) {
   command->add_option("TOPIC", s->topic, "The topic")->required()->check(name_of_something());
   command->add_option("-g,--group", s->group, "The producer group, as given to --prepare")
       ->type_name("GROUP")
-      ->not_empty()
       ->required();
   command->add_option("--exec", s->exec, "The shell command that answers")
       ->type_name("CMD")
-      ->not_empty()
       ->required();
   add_duration(*command, "--older", s->older, "Only those prepared at least this long ago (10s)");
   auto* interval = add_argument(
