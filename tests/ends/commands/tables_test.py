@@ -164,7 +164,7 @@ def a_wrong_statement_costs_no_attempt(desk: Desk) -> None:
     consume = ("consume", "typo", "--group", "g", "--max", "1", "--inbox", "sql.db", "--sql")
     for part, statement in (("no such table", "INSERT INTO chargs VALUES (1)"), ("has no parameter `:bdy`", "SELECT :bdy"),
                             ("has no parameter `?`", "SELECT ?"), ("has no parameter `$1`", "SELECT $1"),
-                            ("one statement", "SELECT 1; COMMIT"), ("begins with", "COMMIT"), ("begins with", " "),
+                            ("one statement", "SELECT 1; COMMIT"), ("begins with", "COMMIT"), ("must not be empty", " "),
                             ("unrecognized token", "SELECT 'open")):
         desk.says(2, part, *consume, statement)
     desk.call(*consume, CHARGE)
