@@ -37,6 +37,8 @@ export class Depot {
   readonly folder = fs.mkdtempSync(path.join(os.tmpdir(), "waybill-console-"));
   /** The origin of each node's console, by the node's name. */
   readonly consoles = new Map<string, string>();
+  /** Each node's address for the command line, by the origin of its console. */
+  readonly addresses = new Map<string, string>();
   /** The console that tests use. */
   origin = "";
   private servers = "";
@@ -128,8 +130,10 @@ export class Depot {
     assert.ok(first, fs.readFileSync(path.join(this.folder, "waybill.log"), "utf8"));
     this.servers = (JSON.parse(first) as { servers: string }).servers;
     for (const line of (await this.bash("waybill cluster list --json")).trim().split("\n")) {
-      const { name, http_address } = JSON.parse(line) as { name: string; http_address: string | null };
-      if (http_address) this.consoles.set(name, `http://${http_address}`);
+      const node = JSON.parse(line) as { name: string; address: string; http_address: string | null };
+      if (!node.http_address) continue;
+      this.consoles.set(node.name, `http://${node.http_address}`);
+      this.addresses.set(`http://${node.http_address}`, node.address);
     }
     return this.ready();
   }

@@ -20,9 +20,11 @@ const plain = (text: string) =>
 async function diagnoses(page: Page, cluster: Depot, topic: string, title: string): Promise<void> {
   await open(page, `${cluster.origin}/topics/${topic}/groups/g`);
   const diagnosis = card(page, "Diagnosis");
+  // Each node has its own view of why a partition has no leader.
+  const server = cluster.addresses.get(cluster.origin) ?? "";
   await until(`${topic}: the screen says “${title}”, as the command line does`, async () => {
     await press(diagnosis, "Refresh");
-    const said = await cluster.bash(`waybill group why ${topic} g`);
+    const said = await cluster.bash(`waybill --server ${server} group why ${topic} g`);
     const titles = (await diagnosis.locator(".cause .state > :last-child").allInnerTexts()).filter(
       (each) => each !== "Nothing is stuck",
     );
@@ -127,6 +129,9 @@ export const verdicts: Tests = {
     cluster.origin = cluster.consoles.get(leader) ?? "";
     await cluster.bash(`waybill cluster stop ${first}`);
     await judges(page, cluster, [leader, second], /^Not now: without node/);
+    await until("the first living node has found out why", async () =>
+      (await cluster.bash("waybill alarms || true")).includes("partition-offline"),
+    );
     await diagnoses(page, cluster, "single", "No leader");
     await cluster.bash(`waybill cluster stop ${second}`);
     cluster.begin("waybill publish unread --body x");
