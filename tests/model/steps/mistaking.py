@@ -149,6 +149,9 @@ def lose_group_by_mistake(world: World, topic: Topic, group: str = "billing", ex
 
     def bring_back() -> None:
         del world.deleted_groups[topic.name, group]
+        if group == COPY_GROUP and (copying := world.oracle.topics[topic.name].groups.get(group)):
+            for debt in copying.debts.values():
+                debt.may_be_gone = True  # for new groups: this one claims nothing, and is still owed it
         restore(world, topic.name, group)
         if expires:
             settings.change_group(world, topic, group, {"expires": 0})
