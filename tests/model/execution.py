@@ -13,7 +13,7 @@ from pathlib import Path
 
 import features
 import settings
-from clients import http_api
+from clients import Refused, http_api
 from ending import end_clients, finish
 from oracle import CONFIRMED, EXPIRED, LASTING, QUEUE, RETENTION, UNUSED, Finding, Topic
 from planner import Plan
@@ -30,7 +30,7 @@ from world import FLAGS, Kafka, RabbitMQ, World
 LOOPBACK, TWIN_LOOPBACK = Loopback(), Loopback()
 NUMBERS_PER_STEP = 100  # so a message has the same number on every broker
 COMPARISONS = 3  # timers fire at different moments in two brokers, so a difference counts only if it comes every time
-DEAD_LETTER_TRANSFER = 0.4  # seconds
+FORWARDING_TIMEOUT = 15  # seconds; two full queues pass dead letters back and forth for several
 
 
 @dataclasses.dataclass
@@ -52,9 +52,30 @@ def keeps_mistakes(world: World, step: Step) -> bool:
 
 
 def races_with_dead_letters(world: World, topic: Topic) -> bool:
-    """What a limit drops depends on whether dead letters arrive before or after a step."""
-    return (bool(topic.kind) and any(key.startswith("max-length") for key in world.oracle.settings(topic))
+    """What a limit drops depends on whether dead letters arrive before or after a step. After a fault it is exempt."""
+    return (world.is_waybill and not world.is_faulty and world.oracle.has_length_limit(topic)
             and bool(topic.groups[QUEUE].debts.keys() - {each.number for each in topic.messages}))
+
+
+def is_forwarding(world: World) -> bool:
+    """Dead letters that cannot be forwarded have an alarm."""
+    address = world.address("http")
+    stuck = {each["subject"] for each in http_api.request(address, "GET", "/v1/alarms")["items"]
+             if each["alarm"] == "amqp-letters-waiting"}
+    for name, queue in world.oracle.topics.items():
+        if name not in stuck and "dead-letter-exchange" in world.oracle.settings(queue):
+            with contextlib.suppress(Refused):  # it may be in memory, or gone
+                if http_api.dead_letters(address, name, QUEUE):
+                    return True
+    return False
+
+
+def await_forwarding(world: World) -> None:
+    """Two looks, because a dead letter that arrives may cause another in a queue that was already asked."""
+    deadline = time.monotonic() + FORWARDING_TIMEOUT
+    with contextlib.suppress(Refused):
+        while (is_forwarding(world) or is_forwarding(world)) and time.monotonic() < deadline:
+            time.sleep(0.02)
 
 
 def take(world: World, number: int, step: Step) -> None:
@@ -75,7 +96,7 @@ def take(world: World, number: int, step: Step) -> None:
     world.apply_settings()
     if "topic" in arguments and not set(kind.features) & set(features.FAULTS) and races_with_dead_letters(
             world, arguments["topic"]):
-        time.sleep(DEAD_LETTER_TRANSFER)
+        await_forwarding(world)
     earlier = set(world.oracle.topics)  # a restore ends exclusive queues
     if (unused := kind.action(world, **arguments)) is not False and not kind.assists:
         used = {*kind.features[:1], *(feature for parameter, value in step.arguments.items() if parameter in kind.choices

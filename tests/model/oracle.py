@@ -321,6 +321,9 @@ class Oracle:
     def settings(self, topic: Topic) -> Settings:
         return effective(topic.name, topic.kind, topic.arguments, self.policies) if topic.kind else {}
 
+    def has_length_limit(self, topic: Topic) -> bool:
+        return any(key.startswith("max-length") for key in self.settings(topic))
+
     def forget(self, name: str) -> None:
         """The topic is gone. Whatever has no excuse remains owed."""
         self.orphans += [(f"{name}/{each}", group) for each, group in self.topics[name].groups.items()]

@@ -28,7 +28,7 @@ def begin(world: World, topic: Topic) -> bool:
     """Both twins stop their clients. @returns whether to make the mistake. A limit would discard what comes back."""
     end_transaction(world)
     world.stop_clients(topic)
-    has_limit = topic.has_limits or any(key.startswith("max-length") for key in world.oracle.settings(topic))
+    has_limit = topic.has_limits or world.oracle.has_length_limit(topic)
     return not (world.is_reference or topic.is_exclusive or topic.may_be_missing or has_limit or topic.kind == "stream")
 
 
