@@ -6,6 +6,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <span>
 
 namespace waybill::outbox_test {
 namespace {
@@ -139,25 +140,38 @@ TEST_CASE("while the broker is away sends return and one alarm stands; then all 
   options.late_after = 300ms;
   options.lease = 300ms;
   outbox till{depot, s.db, options};
-  const auto all = numbers(300);
-  for (const auto& body : all) {
-    till.send(s.topic, {.key = "key", .body = body});
-    if (body == "50")
-      the_node().kill();
-  }
-  const bool is_late = s.hears("+outbox-late");
-  const auto lease = [&] {
-    return ends_test::number_in(s.db, "SELECT leased_until FROM waybill_relay");
+  const auto renews_lease = [&] {
+    const auto lease = [&] {
+      return ends_test::number_in(s.db, "SELECT leased_until FROM waybill_relay");
+    };
+    return comes_true([&, before = lease()] { return lease() > before; });
   };
-  const auto before = lease();
-  CHECK(comes_true([&] { return lease() > before; }));
+  const auto all = numbers(300);
+  const auto send = [&](const auto& bodies) {
+    for (const auto& body : bodies)
+      till.send(s.topic, {.key = "key", .body = body});
+  };
+  send(std::span{all}.first(51));
+  the_node().kill();
+  // On a slow machine, earlier rows may have been late too. So the alarms count from when a row
+  // that cannot be sent is late, and the relay has ended the step that it was in.
+  send(std::span{all}.subspan(51, 1));
+  const auto late_at = list_outbox(*s.db()).back().created + options.late_after;
+  CHECK(comes_true([&] { return std::chrono::system_clock::now() > late_at; }));
+  CHECK((renews_lease() && renews_lease()));
+  const auto ends_before = std::ranges::count(s.alarms(), "-outbox-late");
+  send(std::span{all}.subspan(52));
+  CHECK(renews_lease());
   CHECK(comes_true(
       [&] { return ends_test::number_in(s.db, "SELECT waiting FROM waybill_relay") >= 249; }));
+  const auto while_away = s.alarms();
   the_node().start();
-  REQUIRE(is_late);
+  CHECK(std::ranges::count(while_away, "-outbox-late") == ends_before);
+  CHECK(std::ranges::count(while_away, "+outbox-late") == ends_before + 1);
+  CHECK(std::ssize(while_away) == 2 * ends_before + 1);
   CHECK(till.flush(patience).sent == 300);
-  CHECK(s.hears("-outbox-late"));
-  CHECK(s.alarms() == texts{"+outbox-late", "-outbox-late"});
+  CHECK(comes_true([&] { return till.state().alarms.empty(); }));
+  CHECK(comes_true([&] { return std::ranges::count(s.alarms(), "-outbox-late") > ends_before; }));
   CHECK(s.arrived() == all);
 }
 

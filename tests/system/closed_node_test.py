@@ -151,9 +151,9 @@ def strangers_harm_nobody(w: World, url: str) -> None:
 def who_guesses_waits(w: World) -> None:
     w.sh(w.on(1, "waybill user add anna --administer --password"), PASSWORD + "\n")
     log_in = "waybill login 10.0.0.1 --user anna --ca ca.crt"
-    for _ in range(6):  # the sixth waits for its turn
+    for _ in range(7):  # the last two wait for their turn, and the next would wait 8 s
         w.refused(f"echo canary-wrong | {log_in}", "user or secret is wrong")
-    w.refused(f"echo {PASSWORD} | {log_in} --timeout 500ms", "too many failed logins")
+    w.refused(f"echo {PASSWORD} | {log_in} --timeout 4s", "too many failed logins")
     w.sh(w.on(1, f"WAYBILL_SECRET={PASSWORD} waybill --server 127.0.0.1 --user anna topic list", "bert"))
     w.sh(log_in, PASSWORD + "\n")
     must("she is logged in", "login-" in w.sh("waybill user show anna"))

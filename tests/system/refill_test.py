@@ -12,9 +12,11 @@ from support.checks import must, until  # noqa: E402
 from support.cluster import Cluster, work_folder  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
 
-DISK_FREE_MIN, ROOM, BACKLOG = 32, 32, 96  # MiB
+# MiB. After the refill the follower's disk is not short, or it would evict the rest of the trash itself.
+DISK_FREE_MIN, ROOM, BACKLOG = 8, 64, 96
 FLAGS = (f"--storage.disk-free-min={DISK_FREE_MIN}MiB", "--storage.write-buffer-bytes=2MiB", "--storage.generation-bytes=16MiB",
-         "--partitions.checkpoint-interval=200ms", "--partitions.retention-interval=200ms")
+         "--partitions.checkpoint-interval=200ms", "--partitions.retention-interval=200ms",
+         f"--trash.bytes-max={2 * BACKLOG}MiB")
 PER_MIB = 16  # messages
 
 
