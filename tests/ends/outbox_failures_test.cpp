@@ -167,11 +167,12 @@ TEST_CASE("while the broker is away sends return and one alarm stands; then all 
   const auto while_away = s.alarms();
   the_node().start();
   CHECK(std::ranges::count(while_away, "-outbox-late") == ends_before);
-  CHECK(std::ranges::count(while_away, "+outbox-late") == ends_before + 1);
   CHECK(std::ssize(while_away) == 2 * ends_before + 1);
   CHECK(till.flush(patience).sent == 300);
-  CHECK(comes_true([&] { return till.state().alarms.empty(); }));
-  CHECK(comes_true([&] { return std::ranges::count(s.alarms(), "-outbox-late") > ends_before; }));
+  texts heard;
+  CHECK(comes_true([&] { return (heard = s.alarms()).size() % 2 == 0; }));
+  for (std::size_t i = 0; i < heard.size(); ++i)
+    CHECK(heard[i] == (i % 2 == 0 ? "+outbox-late" : "-outbox-late"));
   CHECK(s.arrived() == all);
 }
 

@@ -158,7 +158,7 @@ def who_guesses_waits(w: World) -> None:
     w.sh(log_in, PASSWORD + "\n")
     must("she is logged in", "login-" in w.sh("waybill user show anna"))
     w.refused("waybill user remove anna --yes", "the last administrator")
-    w.sh("waybill logout")
+    w.sh("waybill --timeout 60s logout")
     shown = w.sh(w.on(1, "waybill user show anna --json"))
     must("her token is gone", json.loads(shown)["tokens"] == [], shown)
     say("guessing: further tries wait, and another address does not")

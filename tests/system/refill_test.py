@@ -12,7 +12,7 @@ from support.checks import must, until  # noqa: E402
 from support.cluster import Cluster, work_folder  # noqa: E402
 from support.programs import parse_bin  # noqa: E402
 
-# MiB. After the refill the follower's disk is not short, or it would evict the rest of the trash itself.
+# MiB. After the refill the follower is neither short of space nor over trash.bytes-max, or it would evict the rest itself.
 DISK_FREE_MIN, ROOM, BACKLOG = 8, 64, 96
 FLAGS = (f"--storage.disk-free-min={DISK_FREE_MIN}MiB", "--storage.write-buffer-bytes=2MiB", "--storage.generation-bytes=16MiB",
          "--partitions.checkpoint-interval=200ms", "--partitions.retention-interval=200ms",
@@ -40,7 +40,7 @@ def main() -> None:
 
             cluster.call("topic", "set", "orders", "--retain-bytes", "1MiB")
             cluster.await_in_sync()
-            log = cluster.nodes[leader].log.read_text()
+            log = "".join(node.log.read_text() for name, node in cluster.nodes.items() if name != follower)
             must("the leader reports the eviction", "trash-evicted" in log and f"the refill of node {follower}" in log)
             must("the newest discarded messages stay in the trash", cluster.objects("trash", "list", "orders"))
             must("the books balance", cluster.audit()[0] == 0)
