@@ -232,8 +232,11 @@ def only_stuck_queues_alert(node: programs.Node) -> None:
 
     def whole_page() -> str:
         page = str(ask_http(node.http, "/metrics")[1])
-        return page if all(line in page for line in lines) else ""
-    page = until("the metrics have every queue", whole_page, details=lambda: ask_http(node.http, "/metrics")[1])
+        # After a start, a leader may report once before the node knows its queue. The rule waits five minutes.
+        is_early = re.search(r'^waybill_group_oldest_timestamp_seconds{topic="(amqp\.)?retry', page, re.MULTILINE)
+        return page if all(line in page for line in lines) and not is_early else ""
+    page = until("the metrics have every queue, and no retry queue has an age", whole_page,
+                 details=lambda: ask_http(node.http, "/metrics")[1])
     alerts_after_an_hour(node.work, page, ['{alertname="WaybillQueueNotForwarding"}', *(
         f'{{alertname="WaybillGroupLate",topic="stuck.{each}"}}' for each in ("forever", "abandoned"))])
     say("rules: no retry queue fires one, and each stuck queue does")
